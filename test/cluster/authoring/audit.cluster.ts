@@ -1,9 +1,9 @@
 /** The examples of docs/guides/audit.md, and the claim behind them: after the sync, real API servers refuse exactly what the plan named. */
 
-import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { deployment } from '../../authoring/check/stored.ts';
+import { readPage } from '../../support/documentation.ts';
 import { namespace, object, policy } from '../../support/fixtures/manifests.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { listOf, openProject } from '../harness/project.ts';
@@ -54,7 +54,7 @@ async function refused() {
 
 it('the guide works word for word, and the API servers refuse exactly what a plan names', async () => {
   const { run, write, declare } = await openProject(clusters);
-  const page = await readFile('docs/guides/audit.md', 'utf8');
+  const page = readPage('docs/guides/audit.md');
   await declare(parse(/^```yaml\n(.*?)^```/ms.exec(page)[1]).clusters);
   await run('postern sync');
   let printed = '';

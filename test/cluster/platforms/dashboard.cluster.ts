@@ -5,6 +5,7 @@ import { afterAll, expect, it } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { condaPrograms } from '../../support/conda.ts';
 import { debianPackages } from '../../support/debian.ts';
+import { readPage } from '../../support/documentation.ts';
 import { NOT_BAD, namespace, object, policy } from '../../support/fixtures/manifests.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { freePort } from '../harness/cluster.ts';
@@ -20,7 +21,7 @@ const { panels, templating } = JSON.parse(await readFile('deploy/grafana-dashboa
 const QUERIES = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
 const [FAILED_CALLS, UNDECIDED] = [/fail_open|calling_webhook_error/, /unavailable|undecided/];
 
-const page = await readFile('docs/operate/function.md', 'utf8');
+const page = readPage('docs/operate/function.md');
 const MONITOR_VALUES = parse(/^serviceMonitor:\n[^`]+/m.exec(page)[0]);
 const [MAKE_SECRET] = /^kubectl .* postern-status [^`]+/m.exec(page);
 

@@ -10,6 +10,7 @@ import { parse } from 'yaml';
 import { ACCOUNT, allows, resolved, roleIn } from '../../fleet/scaffold/iam.ts';
 import { packageLambda, runIn } from '../../fleet/scaffold/packaged.ts';
 import { condaPrograms } from '../../support/conda.ts';
+import { readPage } from '../../support/documentation.ts';
 import { GO_SETTINGS } from '../../support/go-settings.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { NODE } from '../../support/short-lived-node.ts';
@@ -54,7 +55,7 @@ describe.skipIf(!conda || !python)('the Terraform module (needs micromamba and P
     folder = temporaryFolder('terraform');
     account = await startAccount(python);
     await runPostern(['init', at('admission'), '--gitops', '--name=staging', `--store=s3://${BUCKET}/fleet`]);
-    const [, example] = /```hcl\n(.*?)```/s.exec(await readFile('docs/deploy/aws.md', 'utf8'));
+    const [, example] = /```hcl\n(.*?)```/s.exec(readPage('docs/deploy/aws.md'));
     const module = example.replace('"main"', '"trunk"\nname = "staging"\nprefix = "fleet/"');
     await writeFile(at('main.tf'), `provider "aws" {\ns3_use_path_style = true\n}\n${module}`);
     // An override needs no registry, and spares each command the checksum of a program of 1.3 GB.

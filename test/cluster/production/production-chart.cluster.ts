@@ -116,7 +116,7 @@ describe.skipIf(!tools)('from an empty folder to production with the chart', { s
 
   it('the teardown opens both clusters, and leaves no stack and no secret', async () => {
     const blocks = (heading) => manual(heading, 'docs/operate/teardown.md');
-    const [stopFlux, , uninstall] = await blocks('From a cluster');
+    const [stopFlux, , uninstall] = await blocks('From a cluster with Flux or Argo CD');
     for (const name of ['edge', 'prod']) {
       await team.run((stopFlux + uninstall).replaceAll('prod', name));
       await soon(async () => expect(await team.pod(name, VIOLATOR)).toBe('admitted'));

@@ -226,7 +226,7 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
   it('the teardown locks the cluster out at no step, and leaves only the bucket', async () => {
     const { aws, github } = world;
     const blocks = (heading) => manual(heading, 'docs/operate/teardown.md');
-    const [stopFlux, , uninstall] = await blocks('From a cluster');
+    const [stopFlux, , uninstall] = await blocks('From a cluster with Flux or Argo CD');
     await team.run(stopFlux);
     await team.expectEnforcing();
     await team.run(uninstall);

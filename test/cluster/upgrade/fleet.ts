@@ -1,9 +1,9 @@
 /** Two clusters that an older release has set up, and their upgrade by the steps of docs/operate/upgrade.md. */
 
-import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { connect } from '../../compiler/webhook/api-client.ts';
+import { commandBlocks } from '../../support/documentation.ts';
 import { exception, mutation, NATIVE, namespace, object, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { freePort } from '../harness/cluster.ts';
@@ -89,8 +89,10 @@ const isTimeout = (answer) => /deadline exceeded|Client\.Timeout/.test(answer);
 /** Connects dev to a fleet that has synced prod, and upgrades both under traffic, which it returns. It leaves the role of the sync job alone. */
 export async function upgrade(fleet) {
   const { old, prod, run, start, deploy, stopOldFunction } = fleet;
-  const page = await readFile('docs/operate/upgrade.md', 'utf8');
-  const [first, last] = page.match(/^\d\. .*/gm).flatMap((step) => /`postern (.+?)`/.exec(step)?.[1] ?? []);
+  const commands = commandBlocks('docs/operate/upgrade.md').flatMap(({ lines }) => lines);
+  const [first, last] = ['init', 'sync'].map((verb) =>
+    commands.find((line) => line.startsWith(`postern ${verb} `)).replace('postern ', ''),
+  );
   const asAdministrator = resolve('dist/postern.mjs');
   const startSender = () => start('node postern/postern.mjs facts watch prod');
 

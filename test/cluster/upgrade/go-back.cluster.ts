@@ -20,11 +20,11 @@ if (RUNS_ALL) PAIRS.push(...RELEASES.slice(1).map((older, index) => [RELEASES[in
 
 const commandOf = (version) => (version === TREE ? resolve('dist/postern.mjs') : oldRelease(commitOf(version)));
 
-/** The commands of each numbered step. `facts watch` is the sender, which `restartSender` runs. */
+/** The commands of each numbered step that has any. `facts watch` is the sender, which `restartSender` runs. */
 const [SECTION] = readFileSync('docs/operate/upgrade.md', 'utf8').split('\n## Go back\n')[1].split('\n## ');
-const STEPS = SECTION.match(/^\d\. .*(?:\n {3}.*)*/gm).map(
-  (step) => step.match(/(?<=`postern )(?!facts watch)[^`]+/g) ?? [],
-);
+const STEPS = SECTION.match(/^\d\. .*(?:\n {3}.*)*/gm)
+  .map((step) => step.match(/(?<=`postern )(?!facts watch)[^`]+/g) ?? [])
+  .filter((commands) => commands.length > 0);
 const withCommand = (command, step) => step.map((line) => `${command} ${line}`).join('\n');
 
 const isNot = (name) => `object.metadata.name != '${name}'`;
@@ -143,9 +143,9 @@ it.for(PAIRS)('from %s to %s', async (pair, { skip }) => {
   await deployFunction();
   await expectVerdicts('step 2');
 
-  await deliver(older, STEPS[2]);
+  await deliver(older, STEPS[1]);
   await expectEnforcing(older);
 
-  await withoutCluster(withCommand(older, [...STEPS.slice(3).flat(), 'verify']));
+  await withoutCluster(withCommand(older, [...STEPS.slice(2).flat(), 'verify']));
   await expectVerdicts('the last step');
 });
