@@ -53,7 +53,8 @@ it('the tutorial works word for word, and prints what it shows', async () => {
   for (const [, commands, shown = ''] of steps) {
     const printed = await shell.run(`${variables}; exec 2>&1\n${commands}`, shown.includes('denied request') ? 1 : 0);
     expect(printed).not.toContain('warning:');
-    const literal = shown.replace(/[.()]/g, '\\$&');
+    // The width of a table's columns depends on its values.
+    const literal = shown.replace(/[.()+]/g, '\\$&').replace(/ {2,}/g, ' +');
     expect(printed).toMatch(new RegExp(literal.replaceAll('…', '.*').replaceAll('\n', '[^]*')));
   }
   expect(steps).toHaveLength(8);
