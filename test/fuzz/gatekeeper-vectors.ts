@@ -1,7 +1,7 @@
 /** What Gatekeeper did with the requests of a set-up, and what `postern check` says of its import. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { combinePhases, promiseCheck, simulate } from '#authoring/simulate';
+import { combinePhases, lostPatchFinder, simulate } from '#authoring/simulate';
 import { admissionOf, listViolationMessages, readTestCase, readTestFile, runTest } from '#authoring/testing';
 import { manifestOf } from '#compiler/manifest';
 import type { CompiledPolicies } from '#engine/policy';
@@ -91,7 +91,7 @@ export async function replay({ requests }: Vector, compiled: CompiledPolicies): 
     const difference =
       differenceOf(expected, found) ??
       differenceOf(withoutErrors(messages), withoutErrors(texts), 'the messages') ??
-      (await runTest(engine, test, promiseCheck(compiled)))[0];
+      (await runTest(engine, test, lostPatchFinder(compiled)))[0];
     differences.push(difference && `${difference}\n  for ${JSON.stringify(request)}`);
   }
   return differences.filter((one) => one !== undefined);

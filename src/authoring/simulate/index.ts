@@ -6,7 +6,7 @@ export { describeDrops, warnOfDrops } from './dropped-objects.ts';
 export { explainerOf, storyOf } from './explained.ts';
 export { addImpliedGroups, impersonate, type User } from './impersonate.ts';
 export { clusterKindsFor, type Kinds, typeOf } from './kinds.ts';
-export { type PromiseCheck, promiseCheck } from './promises.ts';
+export { type FindLostPatches, lostPatchFinder } from './lost-patches.ts';
 export { buildRequest, createdObject, RequestError, resourceOfObject, storedObject } from './request.ts';
 export { boundRules, couldMatch, replicaSetRules } from './resource-names.ts';
 export { CONTEXT_KINDS, type Simulation, type Submission, simulate, submit } from './simulation.ts';

@@ -1,7 +1,7 @@
 /** Runs a test and describes how the result differs from the expectation. */
 
 import { admitAndCheckPatch } from '#authoring/check';
-import { type Admission, assumedCluster, combinePhases, type PromiseCheck } from '#authoring/simulate';
+import { type Admission, assumedCluster, combinePhases, type FindLostPatches } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import type { Outcome, Undecided } from '#engine/policy';
 import { isObject, type Json, type JsonObject, own, stringifyJson } from '#engine/values';
@@ -28,7 +28,7 @@ export async function summarizeResult(engine: Engine, test: TestCase): Promise<s
 export async function runTest(
   engine: Engine,
   test: TestCase,
-  brokenPromises?: PromiseCheck,
+  findLostPatches?: FindLostPatches,
   watch?: (outcome: Outcome) => void,
 ): Promise<readonly string[]> {
   const { request, expect } = test;
@@ -40,9 +40,9 @@ export async function runTest(
   watch?.(combinePhases(result));
   if (expect.error !== undefined)
     return [`expected an error, but the request was ${result.allowed ? 'allowed' : 'denied'}`];
-  const broken = result.mutated?.patch.length ? await brokenPromises?.(request, assumedCluster(test.cluster)) : [];
+  const lost = result.mutated?.patch.length ? await findLostPatches?.(request, assumedCluster(test.cluster)) : [];
   const differences = [
-    ...(broken ?? []).map(({ message }) => message),
+    ...(lost ?? []).map(({ message }) => message),
     ...compareVerdict(combinePhases(result), expect),
     ...compareObject(result, request.object ?? undefined, expect),
     ...(expect.idempotent === false ? [] : await secondChange(engine, test, result)),

@@ -24,8 +24,8 @@ import {
 } from '#authoring/output';
 import {
   clusterView,
-  type PromiseCheck,
-  promiseCheck,
+  type FindLostPatches,
+  lostPatchFinder,
   RequestError,
   type Simulation,
   simulate,
@@ -136,7 +136,7 @@ export interface LoadedTests {
   readonly text: string;
   readonly engine: Engine;
   readonly simulation: Simulation;
-  readonly brokenPromises: PromiseCheck;
+  readonly findLostPatches: FindLostPatches;
   /** Whether `mayQuote` holds for the file, and for all that it names. */
   readonly isQuotable: boolean;
   /** The same without the definitions of other folders. Absent if it has none of them. */
@@ -180,7 +180,7 @@ export async function loadTests(
         // A file with its own cluster gives the same result as in a sync, whatever the flag says.
         engine: makeEngine(ordered && file.view.cluster === undefined ? ordered(own) : own, documents),
         simulation: simulate(own, objects),
-        brokenPromises: promiseCheck(own),
+        findLostPatches: lostPatchFinder(own),
         isQuotable,
         async findWarnings(errors, isFailing) {
           const checked = await compileSources(sources, kubernetes, true, added);
@@ -286,14 +286,14 @@ async function runCase(loaded: LoadedTests, index: number, watch: (outcome: Outc
 
 /** A test whose request cannot be made fails alone. */
 async function runCaseOnce(
-  { file, simulation, engine, brokenPromises }: LoadedTests,
+  { file, simulation, engine, findLostPatches }: LoadedTests,
   index: number,
   watch: (outcome: Outcome) => void,
 ): Promise<CaseResult> {
   try {
     const test = readTestCase(file, index, simulation);
     return {
-      differences: await runTest(engine, test, brokenPromises, watch),
+      differences: await runTest(engine, test, findLostPatches, watch),
       warnings: [
         ...(test.drops ?? []),
         ...(await checkRequestIsReal(engine, test, simulation.kinds)),

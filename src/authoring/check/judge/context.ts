@@ -2,7 +2,7 @@
  * The settings and data for *judging* an object, that is, for predicting what the policies would say to it. `judgeFor`
  * in judge.ts builds one context for all objects, so it must hold no state of a single one.
  */
-import type { Admission, Kinds, PromiseCheck } from '#authoring/simulate';
+import type { Admission, FindLostPatches, Kinds } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies, Undecided } from '#engine/policy';
 import type { Engine } from '#runtime/admission';
@@ -44,7 +44,7 @@ export interface JudgeContext extends JudgeOptions {
   knowsLabels(namespace: string): boolean;
   readonly user: Targets['user'];
   /** Finds the mutating policies that patch a request although their variable `posternNeedsPatch` is false. */
-  readonly brokenPromises: PromiseCheck;
+  readonly findLostPatches: FindLostPatches;
   /** Absent if `JudgeOptions` has replaced the engine: such a caller wants only that engine's answers. */
   readonly findExcepted: FindExcepted | undefined;
   readonly compiled: CompiledPolicies;

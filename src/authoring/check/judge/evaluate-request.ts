@@ -2,31 +2,30 @@
  * Runs one simulated request through the engine, and turns its decisions into findings. judge-object.ts chooses the
  * requests of an object, and merges their answers.
  *
- * A *dependent* is an object that a controller would create, such as a Deployment's Pod. The *writer* is the user who
- * sends the request.
+ * A *dependent* is an object that a controller would create, such as a Deployment's Pod. decision-findings.ts has what
+ * differs for a stored object, an unknown writer and `--missing-facts`, and request-violators.ts what a draft needs.
  */
 import { type EvaluationError, listErrors } from '#authoring/lint';
-import { combinePhases, couldMatch, decideThroughPhases, RequestError, submit } from '#authoring/simulate';
+import {
+  type Admission,
+  combinePhases,
+  couldMatch,
+  decideThroughPhases,
+  RequestError,
+  type Submission,
+  submit,
+} from '#authoring/simulate';
 import type { DiffOperation } from '#engine/jsonpatch';
 import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
-import {
-  type Decision,
-  isDroppedWarning,
-  isImageWarning,
-  type Outcome,
-  type Verdict,
-  warningText,
-} from '#engine/policy';
+import { type Decision, isDroppedWarning, isImageWarning, type Verdict, warningText } from '#engine/policy';
 import { editAt, type JsonObject, stringAt, withMember } from '#engine/values';
-import { isUncovered } from '../drafts/failing-containers.ts';
-import { failureCauses } from '../drafts/failure-causes.ts';
-import { namesToExcept } from '../drafts/violators.ts';
 import type { ObjectFinding, Violator } from '../results.ts';
-import { dependsOnWriter, isExceptedForSomebody } from '../stored/writers.ts';
 import type { JudgeContext } from './context.ts';
-import { NOT_DECODED, publishedMessage } from './error-texts.ts';
+import { decisionFindings, findingsWithoutVerdict, type RequestOrigin } from './decision-findings.ts';
+import { NOT_DECODED } from './error-texts.ts';
 import type { PartialAdmission } from './not-checked.ts';
-import { decidedOnly, type RequestFinding, skippedFinding, undecidedFindings } from './undecided-findings.ts';
+import { findViolators, namespaceOfRequest } from './request-violators.ts';
+import type { RequestFinding } from './undecided-findings.ts';
 
 /** What the policies say to one request. */
 export interface RequestAnswer {
@@ -57,19 +56,6 @@ export interface RequestAnswer {
   readonly dependent?: string | undefined;
 }
 
-/** Where a request comes from. */
-export interface RequestOrigin {
-  /** Set for a dependent: the owner for which a controller sends the request. */
-  readonly creator?: JsonObject;
-  /**
-   * The request is made from an object of a cluster. Each binding that matches it is then either evaluated or reported
-   * as undecided, whatever its action.
-   */
-  readonly isStored: boolean;
-  /** The request has a placeholder user. A verdict that depends on the user then does not count as a violation. */
-  readonly isWriterUnknown: boolean;
-}
-
 /**
  * Evaluates one request, and turns the engine's decisions into findings. `description` has the form that `submit`
  * takes, which is that of a test case: `object`, `oldObject`, `user` and so on.
@@ -98,132 +84,79 @@ export async function evaluateRequest(
   }
 }
 
-/**
- * Admits one request, and returns its findings, its patch and the object that would be stored. `dependentFields` says
- * whether the request is for a dependent, and becomes part of each finding.
- */
+/** Says whether a request is for a dependent. It becomes part of each finding. */
+type DependentFields = Pick<ObjectFinding, 'isAboutPods' | 'dependent'>;
+
+/** Admits one request, and returns its findings, its patch and the object that would be stored. */
 async function evaluateSubmission(
-  submission: ReturnType<typeof submit>,
-  { creator, isStored, isWriterUnknown }: RequestOrigin,
-  dependentFields: Pick<ObjectFinding, 'isAboutPods' | 'dependent'>,
+  submission: Submission,
+  origin: RequestOrigin,
+  dependentFields: DependentFields,
   context: JudgeContext,
 ): Promise<RequestAnswer> {
-  const { engine, facts, watch, withoutDetails, compiled, isDraft, brokenPromises } = context;
   const { request } = submission;
+  const { dependent } = dependentFields;
+  const asFindings = (found: readonly RequestFinding[]): readonly ObjectFinding[] =>
+    found.map((finding) => ({ ...finding, ...dependentFields }));
 
-  const partial = await context.admitPartly?.(submission, facts);
-  const result = partial?.result ?? (await decideThroughPhases(engine, request, facts, submission));
-  watch?.(result, dependentFields.dependent);
+  // With `--missing-facts`, the admission goes on without the bindings that lack a fact.
+  const partial = await context.admitPartly?.(submission, context.facts);
+  const result = partial?.result ?? (await decideThroughPhases(context.engine, request, context.facts, submission));
+  context.watch?.(result, dependent);
 
-  const isWriterDependent = (decision: Decision): boolean =>
-    isWriterUnknown &&
-    isUncovered(decision) &&
-    (dependsOnWriter(compiled, decision) || isExceptedForSomebody(compiled, decision, request));
-
-  const findingsOf = (decisions: readonly Decision[], { undecided = [] }: Outcome): readonly RequestFinding[] => {
-    // The engine turns a binding that it cannot decide, and that could not deny, into an ignored error. For plain files
-    // that error is the finding. For a stored object it is replaced by `Undecided`, and with `--missing-facts` by the
-    // `NotChecked` findings of `partial`.
-    const gaps = isStored || partial ? undecided : [];
-    const decided = decidedOnly(decisions, gaps).map((decision) =>
-      toFinding(decision, withoutDetails, isWriterDependent(decision)),
-    );
-    return [...decided, ...(partial?.gaps ?? gaps.map(skippedFinding))];
-  };
-
-  if (result.kind === 'undecided') {
-    // If `--missing-facts` has left bindings out, they are reported as not checked, and not as undecided.
-    const ofRequest =
-      partial && result.skipped ? partial.gaps : undecidedFindings(result, (rest) => findingsOf(rest.decisions, rest));
-    const findings = ofRequest.map((finding) => ({ ...finding, ...dependentFields }));
-    return { findings, partial, stored: request.object };
-  }
+  const evaluated = { request, origin, partial };
+  if (result.kind === 'undecided')
+    return {
+      findings: asFindings(findingsWithoutVerdict(result, evaluated, context)),
+      partial,
+      stored: request.object,
+    };
 
   const outcome = combinePhases(result);
   const { patch, verdict, decisions } = outcome;
-  const findings = findingsOf(decisions, result.outcome).map(
-    (finding): ObjectFinding => Object.assign(finding, dependentFields),
-  );
-
-  // It is an error if a mutating policy patches the object although its variable `posternNeedsPatch` is false.
-  if (patch.length > 0) {
-    for (const broken of await brokenPromises(request, facts))
-      findings.push({ ...broken, action: 'Error', ...dependentFields });
-  }
-
   const stored = result.validated ?? request.object;
-  const toExcept = isDraft ? decisions.filter((decision) => isUncovered(decision) && !isWriterDependent(decision)) : [];
-  const isMatchedBy = (rules: readonly NamedRule[]): boolean =>
-    namespaceOfRequest(request) !== '' && couldMatch(rules, request.resource.group, request.resource.resource);
-
-  const validated = result.validated && { ...request, object: result.validated };
-  const excepted = (validated && (await context.findExcepted?.(validated, facts))) ?? [];
+  const findings = [
+    ...decisionFindings(decisions, result.outcome, evaluated, context),
+    ...(patch.length > 0 ? await lostPatchFindings(request, context) : []),
+    ...imageFindings(verdict),
+  ];
 
   return {
-    excepted: excepted.map((failure) => ({ ...failure, action: 'Excepted', ...dependentFields })),
-    findings: [...findings, ...imageFindings(verdict).map((finding) => ({ ...finding, ...dependentFields }))],
-    violators: isDraft ? await findViolators(toExcept, { request, stored: stored ?? null, creator }, context) : [],
+    findings: asFindings(findings),
+    excepted: asFindings(await exceptedFindings(request, result, context)),
+    violators: context.isDraft ? await findViolators(decisions, stored ?? null, evaluated, context) : [],
     hints: droppedWarningHints(decisions),
     errors: listErrors(outcome),
     partial,
     mutated: patch.length > 0 ? result.mutated?.object : undefined,
     oldObject: request.oldObject,
-    dependsOnNamespace: isMatchedBy(context.namespaceSensitiveRules),
-    dependsOnLabels: isMatchedBy(context.labelSensitiveRules),
+    dependsOnNamespace: isMatchedInNamespace(request, context.namespaceSensitiveRules),
+    dependsOnLabels: isMatchedInNamespace(request, context.labelSensitiveRules),
     stored,
     patch: result.allowed ? patch : [],
-    dependent: dependentFields.dependent,
+    dependent,
   };
 }
 
-/**
- * Turns a decision of the engine into a finding. With `isWriterDependent`, another user could pass the check, so the
- * decision does not count as a violation.
- */
-function toFinding(decision: Decision, withoutDetails: boolean, isWriterDependent: boolean): RequestFinding {
-  const { detail, ...finding } = decision;
-  const message = withoutDetails ? publishedMessage(decision) : (detail ?? finding.message);
-
-  return isWriterDependent
-    ? { ...finding, action: 'DependsOnWriter', message: `depends on the writer: ${message}` }
-    : { ...finding, message };
+/** It is an error if a mutating policy patches the object although its variable `posternNeedsPatch` is false. */
+async function lostPatchFindings(request: AdmissionRequest, context: JudgeContext): Promise<readonly RequestFinding[]> {
+  const lost = await context.findLostPatches(request, context.facts);
+  return lost.map((patch) => ({ ...patch, action: 'Error' }));
 }
 
-/**
- * Returns the namespace that the request's object is in, or `''`. The request for a Namespace has its own name in
- * `namespace`, although the object is in none.
- */
-function namespaceOfRequest(request: AdmissionRequest): string {
-  return request.kind.kind === 'Namespace' ? '' : (request.namespace ?? '');
+/** Lists the checks that the object passes only because of an imported PolicyException. */
+async function exceptedFindings(
+  request: AdmissionRequest,
+  { validated }: Admission,
+  { findExcepted, facts }: JudgeContext,
+): Promise<readonly RequestFinding[]> {
+  const failures = (validated && (await findExcepted?.({ ...request, object: validated }, facts))) ?? [];
+  return failures.map((failure) => ({ ...failure, action: 'Excepted' }));
 }
 
-interface EvaluatedRequest {
-  readonly request: AdmissionRequest;
-  /** The object that the validating phase saw. */
-  readonly stored: JsonObject | null;
-  readonly creator: JsonObject | undefined;
-}
-
-/** Finds what an exception has to name for each violation, by validating changed copies of the object. */
-async function findViolators(
-  violations: readonly Decision[],
-  { request, stored, creator }: EvaluatedRequest,
-  { engine, facts, compiled }: JudgeContext,
-): Promise<readonly Violator[]> {
-  const causesOf = failureCauses(stored, compiled, async (change) => {
-    const changed = { ...request, object: change(stored), oldObject: change(request.oldObject ?? null) };
-    const trial = await decideThroughPhases(engine, changed, facts, { phases: ['validate'] });
-    return trial.kind === 'undecided' ? undefined : trial.outcome;
-  });
-
-  const violators: Violator[] = [];
-  for (const { policy, check } of violations) {
-    const failure = { policy, ...(check && { check }) };
-    const causes = await causesOf(failure);
-    for (const named of namesToExcept(request.object ?? request.oldObject ?? {}, creator))
-      violators.push({ ...failure, namespace: namespaceOfRequest(request), ...causes, ...named });
-  }
-  return violators;
+/** Whether the request's object is in a namespace, and one of the rules could match it. */
+function isMatchedInNamespace(request: AdmissionRequest, rules: readonly NamedRule[]): boolean {
+  return namespaceOfRequest(request) !== '' && couldMatch(rules, request.resource.group, request.resource.resource);
 }
 
 /** The warnings that the webhook gives for images whose registry has not answered. */

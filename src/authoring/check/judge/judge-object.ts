@@ -19,7 +19,8 @@ import {
 } from '../results.ts';
 import { matchesRestart, restartOf } from '../stored/stored-requests.ts';
 import { type JudgeContext, quiet } from './context.ts';
-import { evaluateRequest, type RequestAnswer, type RequestOrigin } from './evaluate-request.ts';
+import type { RequestOrigin } from './decision-findings.ts';
+import { evaluateRequest, type RequestAnswer } from './evaluate-request.ts';
 import { mergeFindings } from './merge-findings.ts';
 import { NO_OPERATOR_PODS, type OperatorPods, predictOperatorPods } from './operator-pods.ts';
 import { evaluateOwnRequest, type OwnRequest } from './own-request.ts';

@@ -12,7 +12,7 @@ import {
   boundRules,
   couldMatch,
   dependentsOf,
-  promiseCheck,
+  lostPatchFinder,
   RequestError,
   replicaSetRules,
   resourceOfObject,
@@ -124,7 +124,7 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
       simulation.snapshot.namespaces?.has(namespace) === true ||
       simulation.snapshot.droppedNamespaces?.includes(namespace) === true,
     user,
-    brokenPromises: promiseCheck(compiled),
+    findLostPatches: lostPatchFinder(compiled),
     findExcepted: options.engine ? undefined : exceptedFinder(compiled, load),
     compiled,
     customWorkloads: setup.customWorkloads,

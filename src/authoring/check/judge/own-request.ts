@@ -7,7 +7,8 @@ import type { ObjectToJudge } from '../results.ts';
 import { knownWriter } from '../stored/writers.ts';
 import { appliedUpdate } from './applied-update.ts';
 import { type JudgeContext, quiet } from './context.ts';
-import { evaluateRequest, type RequestAnswer, type RequestOrigin } from './evaluate-request.ts';
+import type { RequestOrigin } from './decision-findings.ts';
+import { evaluateRequest, type RequestAnswer } from './evaluate-request.ts';
 
 /** The request for an object itself, and the answer to it. */
 export interface OwnRequest {

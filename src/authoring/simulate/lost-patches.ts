@@ -1,6 +1,7 @@
 /**
- * A mutating policy promises to change nothing while its variable `posternNeedsPatch` is false, and a prefilter then makes no call. If
- * the promise is wrong, the patch is lost without a word. So `test` and `check` compare the two.
+ * Finds the patches that a prefilter would lose. A mutating policy can declare that it changes nothing while its
+ * variable `posternNeedsPatch` is false, and the prefilter then makes no call. If the policy would patch the object
+ * after all, that patch is lost without a word. So `test` and `check` compare the two.
  */
 import { compileExpression } from '#compiler/compile';
 import { NEEDS_PATCH } from '#compiler/prefilter';
@@ -10,32 +11,32 @@ import { once } from '#engine/values';
 import { decide, loadEngine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
 
-export interface BrokenPromise {
+export interface LostPatch {
   readonly policy: string;
   readonly message: string;
 }
 
 /** The policies that change a request's object though their variable is false. Each runs alone, on the object as it was sent. */
-export type PromiseCheck = (request: AdmissionRequest, source: FactSource) => Promise<readonly BrokenPromise[]>;
+export type FindLostPatches = (request: AdmissionRequest, source: FactSource) => Promise<readonly LostPatch[]>;
 
-export function promiseCheck(compiled: CompiledPolicies): PromiseCheck {
+export function lostPatchFinder(compiled: CompiledPolicies): FindLostPatches {
   const alone = (policy: CompiledMutatingPolicy) =>
     once(() => loadEngine({ ...compiled, validating: [], mutating: [policy] }));
-  const promising = compiled.mutating
+  const declaring = compiled.mutating
     .filter(({ variables }) => variables.some(({ name }) => name === NEEDS_PATCH))
     .map((policy) => ({ policy: policy.name, own: alone(policy), probe: alone(probeOf(policy)) }));
   return async (request, source) => {
-    const broken: BrokenPromise[] = [];
-    for (const { policy, own, probe } of promising) {
-      const promised = await decide({ engine: probe(), phase: 'mutate', request, source });
-      if (promised.kind === 'undecided' || !promised.outcome.verdict.allowed) continue;
+    const lost: LostPatch[] = [];
+    for (const { policy, own, probe } of declaring) {
+      const probed = await decide({ engine: probe(), phase: 'mutate', request, source });
+      if (probed.kind === 'undecided' || !probed.outcome.verdict.allowed) continue;
       const done = await decide({ engine: own(), phase: 'mutate', request, source });
       const [change] = done.kind === 'undecided' ? [] : done.outcome.patch;
       if (!change) continue;
       const message = `\`${NEEDS_PATCH}\` of ${policy} is false, but the policy changes ${change.path}: behind a prefilter that patch is lost, so make the variable true for this object`;
-      broken.push({ policy, message });
+      lost.push({ policy, message });
     }
-    return broken;
+    return lost;
   };
 }
 
