@@ -10,7 +10,21 @@
 import { or } from '../tree/logic.ts';
 import { type Node, unknown } from '../tree/node.ts';
 
-/** Matches those calls. `flatten` can panic only when it is given a depth. */
+/**
+ * Matches those calls in the text of a node. `flatten` can panic only when it is given a depth.
+ *
+ * A missed call would let the filter skip a request that the API server denies. The pattern misses none, because:
+ *
+ * - It sees no source text. tree/text.ts prints each node anew, with the text of all its arguments, and writes a method
+ *   as `.name(` without spaces or comments.
+ * - These functions exist only as methods, so there is no `sort(list)` without a dot.
+ * - No other function panics when an argument is an error. panics.test.ts tries each function of the language.
+ *
+ * It can also match inside a string literal. That only makes the filter call the function without need.
+ *
+ * One panic is no call, and is not covered: bytes as the key of a map literal, as in `dyn(bytes(a)) in {'b': c}`. That
+ * fails for every value, so no working policy has it.
+ */
 const PANICKING = /\.(?:distinct\(|sort\(|sortBy\(|flatten\([^)])/;
 
 /**
