@@ -30,6 +30,7 @@ export {
   isDouble,
   isInt,
   isMap,
+  isUnreadableItem,
   type JsonMap,
   Opaque,
   Optional,

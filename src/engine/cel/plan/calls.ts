@@ -11,7 +11,7 @@ import { CelError, type Result, type Value } from '../values/values.ts';
 import { PlanError } from './code.ts';
 import { charge, hostEqualityOf, type Step } from './frame.ts';
 import { type SignatureGuard, signatureGuard } from './signature-guard.ts';
-import { withoutStructs } from './typed-slices.ts';
+import { withUnreadableStructs } from './typed-slices.ts';
 
 /** The functions that programs can call, with the rules for their costs. */
 export interface FunctionTable {
@@ -214,6 +214,6 @@ export function callStep(
     const result = failed ?? dispatch(name, rows, values as Value[], constants, work, host);
     countReading(result, work);
     charge(frame, cost(values as readonly Value[], result, undefined, work) ?? 1);
-    return losesStructs ? withoutStructs(name, values[0] as Value, result, frame) : result;
+    return losesStructs ? withUnreadableStructs(name, values[0] as Value, result, frame) : result;
   };
 }

@@ -8,6 +8,7 @@ import {
   isDouble,
   isMap,
   isNumeric,
+  isUnreadableItem,
   type JsonMap,
   type Numeric,
   numericValue,
@@ -82,9 +83,7 @@ function objectsEqual(
     if (b.value === null && a.value instanceof Opaque && a.value.flatEquality) return new CelError('no such overload');
     return host?.(a.value, b.value) ?? equal(a.value, b.value, work, host);
   }
-  // An item of a list can be an error: see typed-slices.ts.
-  const item: unknown = a;
-  return item instanceof CelError && item;
+  return isUnreadableItem(a) && a;
 }
 
 function listsEqual(a: readonly Value[], b: readonly Value[], work: Work, host?: HostEquality): boolean {

@@ -53,6 +53,21 @@ export class CelError extends Boxed {
   }
 }
 
+/**
+ * Builds a list that has a size, but whose items fail when they are read (plan/typed-slices.ts).
+ *
+ * It is the only value that holds errors, and `Value` does not allow for that. An index or a loop variable needs no
+ * care, because it returns the item as its `Result`. Code that looks at items itself must ask `isUnreadableItem`.
+ */
+export function unreadableList(length: number, error: CelError): Value {
+  return Array.from({ length }, () => error) as unknown as Value;
+}
+
+/** Whether an item of a list is one of `unreadableList`. */
+export function isUnreadableItem(item: unknown): item is CelError {
+  return item instanceof CelError;
+}
+
 /** An unsigned 64-bit integer; the value is always in range. */
 export class Uint extends Boxed {
   readonly value: bigint;

@@ -4,12 +4,12 @@
  * Kubernetes' own types are errors.
  */
 import {
-  CelError,
   CelMap,
   Duration,
   formatDouble,
   formatDuration,
   formatTimestamp,
+  isUnreadableItem,
   Opaque,
   Optional,
   Timestamp,
@@ -70,8 +70,7 @@ function toJson(value: Value, native: NativeLists): Json {
       return Number.isInteger(value) ? intJson(value) : doubleJson(value, 'Value');
   }
   if (value === null) return null;
-  // An item of a list can be an error, by the rule `unconvertedSlices`.
-  if (value instanceof CelError) throw conversionError(value.message);
+  if (isUnreadableItem(value)) throw conversionError(value.message);
   if (value instanceof Uint) return value.value <= MAX_SAFE ? Number(value.value) : String(value.value);
   if (value instanceof Double) return doubleJson(value.value, 'Value');
   if (value instanceof Uint8Array) return encodeBase64(value);
