@@ -1,5 +1,5 @@
 /**
- * Signatures for everything that a function reads from a store. Who can write to the bucket but has no signing key can stop updates,
+ * Signatures for everything that a function reads from a store. Whoever can write to the bucket but has no signing key can stop updates,
  * and nothing else.
  *
  * Channels, cluster documents and facts are stored as one line of signatures, `{"signatures":[{"key":…,"signature":…}]}`, and then the
@@ -62,7 +62,7 @@ export function signedStore(store: BundleStore, { trusted, signer: given }: Sign
     if (!signer)
       throw new StoreError(
         'denied',
-        `put \`${key}\`: the signing key is missing. Who ran \`postern init\` has it in .postern/signing-key.pem; put it there, or into POSTERN_SIGNING_KEY`,
+        `put \`${key}\`: the signing key is missing. Whoever ran \`postern init\` has it in .postern/signing-key.pem; put it there, or into POSTERN_SIGNING_KEY`,
       );
     const signature = encodeBase64(await signer.sign(await signedBytes(signer.publicKey, key, bytes)));
     return join(toBytes(`${JSON.stringify({ signatures: [{ key: signer.publicKey, signature }] })}\n`), bytes);

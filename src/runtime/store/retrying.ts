@@ -28,7 +28,7 @@ export function retryingStore(store: BundleStore, sleep?: RetryOptions<unknown>[
   /** If only the response to a write was lost, its retry conflicts with the object of the first attempt. */
   const findOwnWrite = async (key: string, bytes: Uint8Array): Promise<PutResult> => {
     const stored = await get(key).catch((error: unknown) => {
-      // Who may write violations need not be allowed to read them.
+      // A role that may write violations need not be allowed to read them.
       if (!(error instanceof StoreError && error.code === 'denied')) throw error;
     });
     const isOwn = stored?.kind === 'object' && equalBytes(stored.bytes, bytes);

@@ -105,7 +105,7 @@ const HAZARDS: readonly Hazard[] = [
         ['NotIn', 'DoesNotExist'].includes(operator),
       );
       return left && document.kind === 'ValidatingWebhookConfiguration'
-        ? `who may set the label \`${left.key}\` on an object can skip the webhook`
+        ? `whoever may set the label \`${left.key}\` on an object can skip the webhook`
         : undefined;
     },
     help: 'select by namespace, or by user in `matchConditions`',

@@ -54,7 +54,7 @@ export function withExemptions(
   const kinds = reached.filter(isWholeKind);
   const remainingRules = given.flatMap((rule) => withoutSkipped(rule, kinds));
   const isIdle = remainingRules.length === 0 && given.length > 0;
-  // Who wrote a rule for nothing but such kinds has most likely changed the defaults.
+  // Whoever wrote a rule for nothing but such kinds has most likely changed the defaults.
   const isKept = isIdle && settings.origin === undefined;
   const names = unique(kinds.map(({ kind }) => kind)).join(', ');
   if (isKept)
