@@ -117,6 +117,12 @@ describe.each(HONO_AND_NODE)("the library's examples with Hono %s", SLOW, (hono,
       await appendFile(join(project, file), code.replace('ed25519:…', publicKey));
     await appendFile(join(project, 'wrangler.toml'), /(?<=`)rules = [^`]+/.exec(page)[0]);
     await writeFile(join(project, 'yaml.d.ts'), /declare module [^`]+/.exec(page)[0]);
+
+    // Each `@example` of the types becomes a file too, which the first test compiles.
+    const types = await readFile('src/apps/api/api.d.ts', 'utf8');
+    const examples = [...types.replace(/^ *\* ?/gm, '').matchAll(/^@example\n```ts\n(.*?)^```/gms)];
+    expect(examples).toHaveLength(types.split('@example').length - 1);
+    for (const [index, [, code]] of examples.entries()) await writeFile(join(project, `example-${index}.ts`), code);
   }, SLOW.timeout);
 
   /** Bundles an example with wrangler, and runs it in workerd with the bindings of the page's wrangler.toml. */

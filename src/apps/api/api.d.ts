@@ -101,11 +101,34 @@ export interface Policies {
   readonly warnings: readonly string[];
   /** Decides one manifest, with a program's own word for the operation. */
   decide(manifest: object, options: OwnOperation): Promise<Decision>;
-  /** Decides one manifest: defaults, mutations, validations. A namespace that the sources lack is assumed to have no labels. */
+  /**
+   * Decides one manifest: defaults, mutations, validations. A namespace that the sources lack is assumed to have no labels.
+   *
+   * @example
+   * ```ts
+   * import type { Policies } from 'postern';
+   *
+   * async function mayCreate(policies: Policies, manifest: object): Promise<boolean> {
+   *   const { allowed, message } = await policies.decide(manifest, { user: { username: 'ci' } });
+   *   if (!allowed) console.error(message);
+   *   return allowed;
+   * }
+   * ```
+   */
   decide(manifest: object, options?: DecideOptions): Promise<Decision>;
   /**
    * Answers one phase of an AdmissionReview, which is JSON text or parsed. Only text keeps integers above 2^53 exact.
    * A namespace that the sources lack is a missing fact.
+   *
+   * @example
+   * ```ts
+   * import type { Policies } from 'postern';
+   *
+   * async function validate(policies: Policies, request: Request): Promise<Response> {
+   *   const answer = await policies.review(await request.text(), 'validate');
+   *   return new Response(answer, { headers: { 'content-type': 'application/json' } });
+   * }
+   * ```
    */
   review<Body extends string | Uint8Array | AdmissionReview>(body: Body, phase: Phase): Promise<Answer<Body>>;
 }
@@ -120,19 +143,70 @@ export interface Webhook {
   flush(): Promise<void>;
 }
 
-/** Compiles YAML or JSON: one string, or strings by their file names. Throws `InputError` with each error and its place. */
+/**
+ * Compiles YAML or JSON: one string, or strings by their file names. Throws `InputError` with each error and its place.
+ *
+ * @example
+ * ```ts
+ * import { readFileSync } from 'node:fs';
+ * import { compile } from 'postern';
+ *
+ * const policies = compile(readFileSync('policies/no-host-network.yaml', 'utf8'), { kubernetes: '1.34' });
+ * console.log(policies.warnings);
+ * ```
+ */
 export function compile(sources: string | Readonly<Record<string, string>>, options?: CompileOptions): Policies;
 
 /**
  * Creates the function without a listener. `settings` are its environment variables (docs/reference/settings.md). On
  * Cloudflare, pass the Worker's `env`, with the R2 bucket bound as `BUNDLES`. Rejects when a setting is wrong.
+ *
+ * @example
+ * ```ts
+ * import { Hono } from 'hono';
+ * import { mount } from 'hono/mount';
+ * import { createWebhook } from 'postern';
+ *
+ * const webhook = await createWebhook(process.env); // POSTERN_STORE and POSTERN_PUBLIC_KEYS
+ * export const app = new Hono().all('/admission/*', mount(webhook.fetch));
+ * ```
  */
 export function createWebhook(settings: object): Promise<Webhook>;
 
-/** Policies, a manifest, a review or an option cannot be used. */
+/**
+ * Policies, a manifest, a review or an option cannot be used.
+ *
+ * @example
+ * ```ts
+ * import { compile, InputError } from 'postern';
+ *
+ * try {
+ *   compile('kind: [');
+ * } catch (error) {
+ *   if (!(error instanceof InputError)) throw error;
+ *   console.error(error.message);
+ * }
+ * ```
+ */
 export class InputError extends Error {}
 
-/** There is no verdict: a fact is missing, or the request is past a limit. */
+/**
+ * There is no verdict: a fact is missing, or the request is past a limit.
+ *
+ * @example
+ * ```ts
+ * import { type Policies, UndecidedError } from 'postern';
+ *
+ * async function verdictOn(policies: Policies, manifest: object): Promise<string> {
+ *   try {
+ *     return (await policies.decide(manifest)).allowed ? 'allowed' : 'denied';
+ *   } catch (error) {
+ *     if (error instanceof UndecidedError) return 'not checked';
+ *     throw error;
+ *   }
+ * }
+ * ```
+ */
 export class UndecidedError extends Error {}
 
 export const version: string;
