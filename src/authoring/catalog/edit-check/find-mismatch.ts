@@ -6,7 +6,7 @@
 import { dependentsOf, type Submission, simulate, submit } from '#authoring/simulate';
 import { readTestObjects, SAMPLE_NAMESPACE, type TestObject, wrapTemplate } from '#authoring/simulate/samples';
 import type { Manifest } from '#compiler/manifest';
-import { type AdmissionRequest, NAMESPACE_NAME, WORKLOAD_KINDS } from '#engine/kubernetes';
+import { type AdmissionRequest, findTemplateKind, NAMESPACE_NAME, WORKLOAD_KINDS } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { editAt, goJson, groupsOf, type JsonObject, objectAt, stringAt } from '#engine/values';
 import { situationsOf, type TrialSituation } from './situations.ts';
@@ -244,8 +244,9 @@ async function tryTest(
   const [object, oldObject] = [objectAt(test, 'object'), objectAt(test, 'oldObject')];
   if (!object) return undefined;
 
-  // Any kind with a template counts, because `--kind` can have added a custom one.
-  const isWorkload = object['kind'] !== 'Pod' && workloadTemplate(object) !== undefined;
+  // A custom kind with a template counts too, because `--kind` can have added it.
+  const kind = stringAt(object, 'kind');
+  const isWorkload = kind !== 'Pod' && (findTemplateKind(kind) ?? workloadTemplate(object)) !== undefined;
   const keepsTemplate =
     oldObject && goJson(workloadTemplate(object) ?? null) === goJson(workloadTemplate(oldObject) ?? null);
   const mayChange = isWorkload && !test['subResource'] && !(keepsTemplate && trials.reference === 'Pods');

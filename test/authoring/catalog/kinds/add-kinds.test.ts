@@ -108,6 +108,15 @@ it.each([
   expect(await actionsOn('Rollout', { spec })).toEqual([]);
 });
 
+it("a team's test of a Rollout does not keep --workloads from denying it", async () => {
+  await add(KIND);
+  const object = { apiVersion: TYPES.Rollout, kind: 'Rollout', metadata: { name: 'web' }, spec: { template: POD } };
+  edit('test/tests.yaml', /$/, stringify([{ name: 'a Rollout', object, expect: { allowed: true } }]));
+
+  expect((await add('--enforce --workloads')).code).toBe(0);
+  expect(await actionsOn('Rollout')).toEqual(DENIED);
+});
+
 it('deny.yaml.off can still replace the bindings', async () => {
   await add(KIND);
   renameSync(pathOf('deny.yaml.off'), pathOf('binding.yaml'));
