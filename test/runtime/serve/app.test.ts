@@ -573,7 +573,7 @@ describe('the current bundle', () => {
     [
       'a cluster document that is missing',
       (store) => Promise.resolve(forget(store, clusterKey('prod'))),
-      /the document of the cluster is missing/,
+      /the document of the cluster is missing: restore the store \(docs\/operate\/recovery.md#the-bucket-is-lost\)/,
     ],
     [
       'a bundle that cannot run',
@@ -629,7 +629,7 @@ describe('the current bundle', () => {
       tick(16);
     }
     expect(logs).toEqual([
-      { event: 'check', cluster: 'prod', result: 'failed', message: expect.stringContaining('`postern sync`') },
+      { event: 'check', cluster: 'prod', result: 'failed', message: expect.stringContaining('connect the cluster') },
     ]);
   });
 

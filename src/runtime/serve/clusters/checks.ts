@@ -79,7 +79,8 @@ function describeCheck(cluster: string, before: ClusterState | undefined, after:
     return {
       cluster,
       result: 'failed',
-      message: 'the store has no document of the cluster: `postern sync` writes it',
+      message:
+        'the store has no document of the cluster: connect the cluster, or follow docs/operate/recovery.md#the-bucket-is-lost',
     };
   }
   const isSame =

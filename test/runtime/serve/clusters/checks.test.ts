@@ -44,7 +44,11 @@ it('a missing document is reported once if the cluster is expected, and never fo
   }
 
   expect(world.events).toEqual([
-    { cluster: 'dev', result: 'failed', message: expect.stringContaining('has no document') },
+    {
+      cluster: 'dev',
+      result: 'failed',
+      message: expect.stringMatching(/has no document.*recovery.md#the-bucket-is-lost$/),
+    },
     { cluster: 'dev', result: 'unchanged' },
   ]);
 });
