@@ -1,6 +1,6 @@
 /**
  * An example that promises a limit admits what it names, and denies each attempt to get more. Those with `allow` are in
- * compiler/compile/allowed-values.test.ts.
+ * compiler/compile/exceptions/allowed-values.test.ts.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

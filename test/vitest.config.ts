@@ -18,10 +18,12 @@ const ISOLATED = 'test/{chaos,compat,dist,e2e,hosts,stress,runtime/store,runtime
 /** A file with this ending takes more than a few seconds, or needs a program other than Node and Git. `npm test` leaves it out. */
 const LONG = '**/*.long.test.ts';
 const ISOLATED_MEDIUM_FILES = MEDIUM_FILES.filter((pattern) => picomatch.isMatch(pattern, `${ISOLATED}/**`));
-/** These long tests of the runtime read files or start a server, which workerd cannot. */
-const NEEDS_NODE = ['test/runtime/serve/steps/head-start.long.test.ts'];
-/** This simulates the platforms, so workerd would add nothing. */
-const SIMULATION = 'test/runtime/serve/simulation/**';
+/** These tests of the runtime read files, start a server or use other parts of Node that workerd lacks. */
+const NEEDS_NODE = [
+  'test/runtime/serve/decider/compact-memory.test.ts',
+  'test/runtime/serve/node/{gzip-zlib,shared-lookups}.test.ts',
+  'test/runtime/serve/steps/head-start.long.test.ts',
+];
 
 /** By default `expect.poll` gives up after a second. That would make a test depend on the speed of its machine. */
 const PATIENT_POLL = { poll: { timeout: 60_000 } };
@@ -95,7 +97,7 @@ export default defineConfig({
           setupFiles: ['test/support/restore.ts'],
           include: ['test/runtime/{bundle,facts,admission,serve}/**/*.test.ts'],
           // Each of these files runs in Node too, so the slower ones are repeated only on request.
-          exclude: [SIMULATION, ...(RUNS_ALL ? NEEDS_NODE : [LONG, ...MEDIUM_FILES])],
+          exclude: [...NEEDS_NODE, ...(RUNS_ALL ? [] : [LONG, ...MEDIUM_FILES])],
         },
       },
     ],

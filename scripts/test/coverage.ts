@@ -5,6 +5,7 @@ const TESTS: readonly string[] = [
   'test/fleet/operations/',
   'test/runtime/serve/',
   'test/runtime/facts/',
+  'test/scenarios/',
   'test/e2e/',
   'test/compat/',
   'test/apps/cli/fleet',

@@ -30,10 +30,10 @@ const LONGEST = [
     'sync',
     'exceptions',
   ],
-  ...['audit', 'terraform', 'pod-client', 'native', 'no-access', 'outage', 'way-out', 'roles', 'lookups'],
+  ...['audit', 'terraform', 'pod-client', 'native', 'no-access', 'outage', 'deny-all-policy', 'roles', 'lookups'],
   'odd-objects',
-  ...['failures', 'prefilter-fleet', 'day', 'cloud-stores', 'type-checking', 'gitops', 'oracle', 'library'],
-  ...['check', 'reports', 'gitlab', 'dashboard', 'policies', 'switch', 'go-back'],
+  ...['failures', 'prefilter-fleet', 'ordinary-work', 'cloud-stores', 'type-checking', 'gitops', 'oracle', 'library'],
+  ...['check', 'reports', 'gitlab', 'dashboard', 'policies', 'switch-mutate-first', 'go-back'],
 ];
 
 function rank({ moduleId }) {

@@ -7,8 +7,12 @@ export type Build = 'nothing' | 'workers' | 'everything';
 const NEEDS: readonly (readonly [pattern: string, Build])[] = [
   ['test/{e2e/built-worker,runtime/store/worker-store}.test.ts', 'workers'],
   ['test/{compiler,engine,runtime,snapshots}/**', 'nothing'],
+  ['test/scenarios/{facts,function}-simulation/**', 'nothing'],
   ['test/**/*.{long.test,cluster}.ts', 'everything'],
-  ['test/{dist/*,apps/cli/{lsp,outside-files},apps/console/play,authoring/check/threads}.test.ts', 'everything'],
+  [
+    'test/{dist/*,apps/cli/{editor/lsp,outside-files},apps/console/play,authoring/check/judge/threads}.test.ts',
+    'everything',
+  ],
 ];
 
 /** The smallest build that serves all of these test files, which are given by their paths from the project's root. */

@@ -1,7 +1,7 @@
 /**
  * Writes the CEL that removes from a Pod what the `allow` of exceptions covers: added capabilities, host ports, host
  * paths and sysctls. without-parts.ts inserts it into a policy's expressions.
- * test/compiler/compile/allowed-values.test.ts compares it with `withoutExceptedParts` of the engine.
+ * test/compiler/compile/exceptions/allowed-values.test.ts compares it with `withoutExceptedParts` of the engine.
  *
  * Other conditions of the exception ensure that a list has only allowed values, so all of its values can go.
  */

@@ -8,7 +8,7 @@
  *   lost a cluster, it ends that cluster's token.
  * - A plain `postern sync` would replace a canary, a shadow, or a bundle that was published as a file.
  *
- * test/fleet/printed-steps/ follows these commands in each set-up.
+ * test/scenarios/printed-steps/ follows these commands in each set-up.
  */
 import { shellCommand } from '#authoring/output';
 import { deliveryTo, type Project, type SyncDelivery } from '#fleet/project';

@@ -1,6 +1,6 @@
 /**
  * Makes a draft treat errors in an author's CEL as Kyverno does, or records the difference. The failure policy itself
- * stays, because it also decides what happens in an outage. test/importer/missing has the running engine's answers.
+ * stays, because it also decides what happens in an outage. test/importer/errors has the running engine's answers.
  *
  * | error in         | Kyverno                                              | a native policy                 |
  * |------------------|------------------------------------------------------|---------------------------------|

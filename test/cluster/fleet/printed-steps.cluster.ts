@@ -1,7 +1,7 @@
-/** The journey of test/fleet/printed-steps with a real API server, in the set-up in which a wrong step locks it out. */
+/** The journey of test/scenarios/printed-steps with a real API server, in the set-up in which a wrong step locks it out. */
 import { inject, it, onTestFinished } from 'vitest';
-import { followPrintedSteps, SET_UPS } from '../../fleet/printed-steps/journey.ts';
-import { createUser } from '../../fleet/printed-steps/user.ts';
+import { followPrintedSteps, SET_UPS } from '../../scenarios/printed-steps/journey.ts';
+import { createUser } from '../../scenarios/printed-steps/user.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 
 it('with hand-written webhooks, each next step that a command prints works', async () => {

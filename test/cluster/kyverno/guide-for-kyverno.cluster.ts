@@ -1,7 +1,7 @@
 /** `npm run compare:kyverno`: the steps of the migration guide with both engines running, and each way back. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { constraint, document } from '../../importer/documents.ts';
-import { policyOf } from '../../importer/move/world.ts';
+import { policyOf } from '../../scenarios/migration/world.ts';
 import { CONTROLLERS_VERSION } from '../harness/controllers.ts';
 import { listOf, openProject } from '../harness/project.ts';
 import { startVersion } from '../harness/releases.ts';

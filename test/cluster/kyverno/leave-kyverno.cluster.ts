@@ -1,6 +1,6 @@
 /**
  * `npm run compare:kyverno`: a move with a running Kyverno and Gatekeeper. With `POSTERN_RECORD=1`, it also records what
- * test/importer/compare.long.test.ts replays.
+ * test/importer/compare/compare.long.test.ts replays.
  */
 import { writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';

@@ -1,11 +1,11 @@
 /**
  * `npm run compare:kyverno`: records what the running Kyverno and Gatekeeper answer for each row of
- * test/importer/missing/table.ts, with each policy as the API server has stored it.
+ * test/importer/errors/table.ts, with each policy as the API server has stored it.
  */
 import { writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { describeAnswer, podsFor, recordingOf, rowsOf, storedObjects } from '../../importer/missing/table.ts';
+import { describeAnswer, podsFor, recordingOf, rowsOf, storedObjects } from '../../importer/errors/table.ts';
 import { CONTROLLERS_VERSION } from '../harness/controllers.ts';
 import { startVersion } from '../harness/releases.ts';
 import { senderFor } from './sender.ts';

@@ -134,7 +134,7 @@ function uploadedVariables({ workers }) {
 const TEAM_OF_POD =
   "kubectl --context prod run web --image=nginx:1.29 --dry-run=server -o 'jsonpath={.metadata.labels.team}'";
 const NEW_FILES = 'git ls-files --others --exclude-standard examples';
-/** Each start of wrangler takes seconds. test/deploy.long.test.ts has the refusals too, with fixed replies. */
+/** Each start of wrangler takes seconds. test/scripts/deploy/deploy.long.test.ts has the refusals too, with fixed replies. */
 const WITH_REFUSALS = RUNS_ALL;
 const KEYS = 'cat examples/.postern/signing-key.pem';
 

@@ -1,4 +1,4 @@
-/** The judge of test/fleet/outage with a real API server, and a function that is gone, hangs or throttles. */
+/** The judge of test/scenarios/outage with a real API server, and a function that is gone, hangs or throttles. */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { connect } from '../../compiler/webhook/api-client.ts';
-import { falseStatements } from '../../fleet/outage/judge.ts';
-import { requestsFor, revisionOf } from '../../fleet/outage/teams.ts';
+import { falseStatements } from '../../scenarios/outage/judge.ts';
+import { requestsFor, revisionOf } from '../../scenarios/outage/teams.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { listOf, openProject } from '../harness/project.ts';
 

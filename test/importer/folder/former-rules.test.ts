@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { manifestOf } from '#compiler/manifest';
 import { withFormerRules } from '#importer/folder/former-rules.ts';
-import { createMove, forbidding, policyOf, withSpec } from '../move/world.ts';
+import { createMove, forbidding, policyOf, withSpec } from '../../scenarios/migration/world.ts';
 
 /** `All ab` is a policy with the rules `a` and `b`. */
 function policyFrom(version) {

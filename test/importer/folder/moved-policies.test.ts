@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readManifests } from '#authoring/files';
 import { openFolder, runImport } from '#importer';
+import { exceptionFrom, forbidding, policyOf } from '../../scenarios/migration/world.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { exceptionFrom, forbidding, policyOf } from '../move/world.ts';
 
 const TEAM = policyOf('team');
 const OTHERS = [policyOf('cost'), exceptionFrom('cost')];

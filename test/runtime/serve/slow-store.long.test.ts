@@ -1,7 +1,7 @@
 /** A slow store or a wrong clock admits no violator that a new instance denies, and none without a warning. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { StoreError } from '#runtime/bundle';
-import { controlThreads } from '../../fleet/simulation/scheduler.ts';
+import { controlThreads } from '../../scenarios/fleet-simulation/scheduler.ts';
 import { namespace } from '../../support/fixtures/manifests.ts';
 import { putCluster, putFacts, TOKEN } from '../../support/fixtures/served.ts';
 import { random } from '../../support/random.ts';

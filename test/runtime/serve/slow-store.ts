@@ -4,7 +4,7 @@ import { onTestFinished, vi } from 'vitest';
 import { abortable, channelKey, encodeChannel, StoreError, storeBundle, withHead } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
 import { memoryStore } from '#runtime/store/memory.ts';
-import { createScheduler } from '../../fleet/simulation/scheduler.ts';
+import { createScheduler } from '../../scenarios/fleet-simulation/scheduler.ts';
 import { build, namespace, object, policy, requestOf } from '../../support/fixtures/manifests.ts';
 import { putCluster, putDocument, putFacts, review, TOKEN } from '../../support/fixtures/served.ts';
 import { random } from '../../support/random.ts';

@@ -1,6 +1,6 @@
 /**
  * Finds the parts of a policy's expressions that each evaluation reaches, and the type errors among them.
- * test/compiler/compile/certain-errors.test.ts compares the tables here with the evaluator.
+ * test/compiler/compile/warnings/certain-errors.test.ts compares the tables here with the evaluator.
  */
 
 import { type CelType, checkExpression, children, type Expr, type Issue, types } from '#engine/cel';

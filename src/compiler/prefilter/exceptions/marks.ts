@@ -16,7 +16,7 @@
  * objects (../binding-filter.ts), and a *check* is a named validation. precision.ts creates the `Marks`, and
  * ../tests.ts applies them. Marks are found by substring, so the spaces around each are part of the format. variant.ts
  * writes the tests for the longer forms, which `markOf` and `markedContainers` make.
- * test/compiler/compile/allowed-values.test.ts runs both.
+ * test/compiler/compile/exceptions/allowed-values.test.ts runs both.
  */
 import {
   type CompiledException,

@@ -1,6 +1,6 @@
 /**
  * The passes of the prefilter's compiler, in their order. Each takes a condition and returns one that is true for at
- * least the same requests. test/compiler/prefilter/passes.test.ts shows the CEL before and after each.
+ * least the same requests. test/compiler/prefilter/passes/passes.test.ts shows the CEL before and after each.
  *
  * A pass must not make a condition fail either. Apart from `sendInDoubt` and `guardSizes`, the passes keep its value,
  * because an outage refuses whatever the closed webhook gets. binding-filter.ts, family.ts and conditions.ts each run

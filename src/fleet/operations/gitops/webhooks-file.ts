@@ -4,7 +4,7 @@
  * CEL expressions are nearly all of the text, and a cluster with its own exceptions differs in a few of them. So each
  * expression is converted and cached by itself, and so is the frame: the file with `GAP` in place of each expression.
  * The results must equal those of `parseManifestObjects` and `manifestText` for the whole file, which
- * test/fleet/operations/shared-work.test.ts checks.
+ * test/fleet/operations/bundles/work-shared-by-clusters.test.ts checks.
  */
 import type { CommentedDocument, WebhookConfiguration } from '#compiler/webhook';
 import { memo } from '#engine/values';

@@ -1,7 +1,7 @@
 /**
  * The manifests of a local copy: the Node server for a cluster whose API server cannot call out. Its store is the
  * function, so it needs no bucket. The chart and deploy/server.yaml describe the same server;
- * test/fleet/operations/server-pod.long.test.ts compares the three.
+ * test/fleet/operations/pods/server-pod.long.test.ts compares the three.
  */
 
 import { InputError } from '#engine/diagnostics';

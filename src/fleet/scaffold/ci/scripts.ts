@@ -26,7 +26,7 @@ export function jobCommand(job: 'test' | 'plan' | 'sync' | 'doctor' | 'alarm' | 
 
 /**
  * Builds the text of `postern/ci/project.sh`, whose variables the scripts of `deploy/ci` read.
- * test/fleet/scaffold/scripts.test.ts checks that both have the same names.
+ * test/fleet/scaffold/ci/scripts.test.ts checks that both have the same names.
  */
 export function projectScript({ name, address, out = '', branch = '', defaultBranch }: ProjectValues): string {
   const { id, prefix, workflow, dataset } = namesOf(name);

@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
-import { controlThreads } from '../../../fleet/simulation/scheduler.ts';
+import { controlThreads } from '../../../scenarios/fleet-simulation/scheduler.ts';
 import { BUDGET_MS, FAILS, startInstance } from './instance.ts';
 
 beforeAll(controlThreads);

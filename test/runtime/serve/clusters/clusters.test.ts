@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { encodeRetired, retiredKey } from '#runtime/bundle';
 import { isFailing } from '#runtime/serve/clusters/state.ts';
 import { DeadlineError } from '#runtime/serve/deadline.ts';
-import { controlThreads } from '../../../fleet/simulation/scheduler.ts';
+import { controlThreads } from '../../../scenarios/fleet-simulation/scheduler.ts';
 import { BUDGET_MS, BUNDLES, EARLIER, FAILS, HANGS, labelOf, NEWEST, startInstance, UNLISTED } from './instance.ts';
 
 beforeAll(controlThreads);

@@ -14,8 +14,8 @@ import { createDecider } from '#runtime/serve';
 import { createClusters } from '#runtime/serve/clusters/clusters.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
+import { startVirtualClock } from '../../../scenarios/function-simulation/virtual-clock.ts';
 import { bundleOf, putCluster, putDocument, putFacts, TOKEN } from '../../../support/fixtures/served.ts';
-import { startVirtualClock } from '../simulation/virtual-clock.ts';
 
 export const [NEWEST, EARLIER, UNLISTED] = ['a', 'b', 'c'].map((digit) => digit.repeat(24));
 export const BUDGET_MS = 4_500;

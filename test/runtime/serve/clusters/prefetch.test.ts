@@ -1,7 +1,7 @@
 /** One review refreshes the snapshots of all active clusters, and no verdict comes from an overdue snapshot for it. */
 import { beforeAll, expect, it } from 'vitest';
 import { factsKey, HEAD_KEY } from '#runtime/bundle';
-import { controlThreads } from '../../../fleet/simulation/scheduler.ts';
+import { controlThreads } from '../../../scenarios/fleet-simulation/scheduler.ts';
 import { BUDGET_MS, FAILS, HANGS, startInstance } from './instance.ts';
 
 beforeAll(controlThreads);

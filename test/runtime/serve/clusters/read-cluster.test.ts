@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { channelKey, clusterKey, encodeRetired, retiredKey, toBytes } from '#runtime/bundle';
 import { isFailing } from '#runtime/serve/clusters/state.ts';
-import { controlThreads } from '../../../fleet/simulation/scheduler.ts';
+import { controlThreads } from '../../../scenarios/fleet-simulation/scheduler.ts';
 import { putDocument } from '../../../support/fixtures/served.ts';
 import { BUDGET_MS, BUNDLES, FAILS, labelOf, NEWEST, startInstance, UNLISTED } from './instance.ts';
 

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterKey, toBytes } from '#runtime/bundle';
-import { controlThreads } from '../../../fleet/simulation/scheduler.ts';
+import { controlThreads } from '../../../scenarios/fleet-simulation/scheduler.ts';
 import { putDocument } from '../../../support/fixtures/served.ts';
 import { FAILS, HANGS, startInstance } from './instance.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { abortable } from '#runtime/bundle';
 import { createSharedLoads } from '#runtime/serve/clusters/shared-load.ts';
-import { START, startVirtualClock } from '../simulation/virtual-clock.ts';
+import { START, startVirtualClock } from '../../../scenarios/function-simulation/virtual-clock.ts';
 
 const HANGS = { takesMs: 1e9 };
 const failsAfter = (takesMs) => ({ takesMs, fails: true });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { createDecodeTurns } from '#runtime/serve/decider/decode-turns.ts';
-import { START, startVirtualClock } from '../simulation/virtual-clock.ts';
+import { START, startVirtualClock } from '../../../scenarios/function-simulation/virtual-clock.ts';
 
 it.each([
   {

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterKey, encodeBundle, toBytes } from '#runtime/bundle';
 import { loadSigstore } from '#runtime/images/verify-digest.ts';
 import { answerOfHeadStart } from '#runtime/serve/steps/head-start.ts';
-import { controlThreads } from '../../../fleet/simulation/scheduler.ts';
+import { controlThreads } from '../../../scenarios/fleet-simulation/scheduler.ts';
 import { namespace, policy } from '../../../support/fixtures/manifests.ts';
 import { putDocument } from '../../../support/fixtures/served.ts';
 import { attestorOf, compiledOf, reviewOf, shipped } from '../../../support/images/documents.ts';
