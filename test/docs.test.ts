@@ -9,6 +9,7 @@ import { loadVerbs } from '#apps/cli/commands.ts';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
 import { DECLARED_CLUSTER, PROJECT_SCHEMA } from '#fleet/project/schema.ts';
 import { commandBlocks } from './support/documentation.ts';
+import { RELEASES } from './support/releases.ts';
 
 const VERBS = await loadVerbs();
 
@@ -101,7 +102,8 @@ it('each link that a release prints leads to its page, or is listed as moved', (
 });
 
 it('the sources and the manual name earlier releases by version or store format, not by commit', () => {
-  const commits = readdirSync(join(root, 'test/compat/fixtures')).filter((name) => /^[\da-f]{7}$/.test(name));
+  const earliest = ['e4efc45', 'b642035', 'ff4c1a5', 'ada7d13', 'a296064', '5ff5bd8'];
+  const commits = [...earliest, ...RELEASES.map(({ commit }) => commit)];
   const pattern = new RegExp(`${commits.join('|')}|store format`, 'g');
   expect(matchesIn(pattern, 'src', 'docs', 'README.md', 'CHANGELOG.md')).toEqual(['store format']);
 });

@@ -13,7 +13,9 @@ it('test/support/releases.ts begins with the release before ours, and skips none
   expect(RELEASES.map(({ version }) => version)).toEqual(earlier.slice(0, RELEASES.length));
 });
 
-it.each(RELEASES)('$version has a frozen project, and a test that replays it', ({ version, commit }) => {
-  expect(existsSync(`test/compat/fixtures/${commit}/recorded.json`)).toBe(true);
-  expect(readFileSync(`test/compat/release-${version}.long.test.ts`, 'utf8')).toContain(commit);
+it.each(RELEASES)('$version has a frozen project, and a test that replays it', ({ version }) => {
+  expect(existsSync(`test/compat/fixtures/${version}/recorded.json`)).toBe(true);
+  expect(readFileSync(`test/compat/release-${version}.long.test.ts`, 'utf8')).toMatch(
+    new RegExp(`testRelease\\(\\s*'${version}'`),
+  );
 });

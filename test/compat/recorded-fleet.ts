@@ -56,7 +56,7 @@ export const callsOf = (reviews) => reviews.flatMap(({ name, calls }) => calls.m
  * Lambda and the Worker read stored documents with the code of the Node server. So in the short form, they repeat only
  * the answers of the last release.
  */
-export const platformsFor = (commit) => (RUNS_ALL || commit === LAST_RELEASE.commit ? ['lambda', 'worker'] : []);
+export const platformsFor = (version) => (RUNS_ALL || version === LAST_RELEASE.version ? ['lambda', 'worker'] : []);
 
 /** Declares a test for each state of the store: `{ project, time, calls }`. The Node server then runs with the last one. */
 export function testAnswers(release, states) {
@@ -69,7 +69,7 @@ export function testAnswers(release, states) {
     for (const [index, { status, body }] of (await Promise.all(calls.map(call))).entries())
       expectAnswer(calls[index], status, body);
 
-    for (const platform of platformsFor(release.commit)) {
+    for (const platform of platformsFor(release.version)) {
       const replies = await onPlatform(release, platform, time, calls.map(posted), project);
       for (const [index, sent] of calls.entries()) expectAnswer(sent, replies[index].status, replies[index].text);
     }

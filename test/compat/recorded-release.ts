@@ -10,13 +10,13 @@ import { buffer } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { commitOf, LAST_RELEASE } from '../support/releases.ts';
+import { LAST_RELEASE } from '../support/releases.ts';
 import { RUNS_ALL } from '../support/runs-all.ts';
 import { NODE } from '../support/short-lived-node.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** Each command of these is always replayed. The recording of 0.8.0 is the latest that has all commands. */
-const WHOLE_RECORDINGS = [LAST_RELEASE.commit, commitOf('0.8.0')];
+const WHOLE_RECORDINGS = [LAST_RELEASE.version, '0.8.0'];
 /** Of the other recordings, these commands are: they read the stored data of its format. */
 const READS_STORE = /^(status|verify|history|report|why|inspect|sync --dry-run|check --(selector|all))\b/;
 
@@ -254,7 +254,7 @@ export async function testRelease(
     });
 
     more?.({
-      commit: release,
+      version: release,
       postern,
       node,
       environment,

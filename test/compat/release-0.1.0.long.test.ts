@@ -1,7 +1,7 @@
 /** Store format 2. */
 import { testRelease } from './recorded-release.ts';
 
-await testRelease('ff4c1a5', {
+await testRelease('0.1.0', {
   'pending: revision 2 denies': true,
   canary: true,
   'group: prod denies': false,

@@ -5,12 +5,12 @@
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
-import { logins, registry } from './fixtures/614e45ff/registry.mjs';
+import { logins, registry } from './fixtures/0.10.0/registry.mjs';
 import { expectNames } from './kept-names.ts';
 import { afterInit, callsOf, KEY, testAnswers, testLaterCommands } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
-const { written, reviews } = JSON.parse(fs.readFileSync('test/compat/fixtures/614e45ff/reviews.json', 'utf8'));
+const { written, reviews } = JSON.parse(fs.readFileSync('test/compat/fixtures/0.10.0/reviews.json', 'utf8'));
 
 const images = registry().listen(0, '127.0.0.1');
 await once(images, 'listening');
@@ -58,7 +58,7 @@ function more(release) {
 }
 
 await testRelease(
-  '614e45ff',
+  '0.10.0',
   { 'scan: worse': false },
   { keepsUrl: true, afterInit: addKubectl, adaptEnvironment, more },
 );

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { afterInit, callsOf, KEY, testAnswers } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
-const { written, reviews } = JSON.parse(fs.readFileSync('test/compat/fixtures/f68f4b52/reviews.json', 'utf8'));
+const { written, reviews } = JSON.parse(fs.readFileSync('test/compat/fixtures/0.11.0/reviews.json', 'utf8'));
 
 function more(release) {
   testAnswers(release, [{ project: '.', time: written, calls: callsOf(reviews) }]);
@@ -21,4 +21,4 @@ function more(release) {
   });
 }
 
-await testRelease('f68f4b52', { 'by hand: a violator': false }, { keepsUrl: true, afterInit, more });
+await testRelease('0.11.0', { 'by hand: a violator': false }, { keepsUrl: true, afterInit, more });

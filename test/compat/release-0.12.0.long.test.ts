@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { afterInit, callsOf, KEY, testAnswers } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
-const { written, reviews } = JSON.parse(fs.readFileSync('test/compat/fixtures/0afd114a/reviews.json', 'utf8'));
+const { written, reviews } = JSON.parse(fs.readFileSync('test/compat/fixtures/0.12.0/reviews.json', 'utf8'));
 
 function more(release) {
   testAnswers(release, [{ project: '.', time: written, calls: callsOf(reviews) }]);
@@ -21,4 +21,4 @@ function more(release) {
   });
 }
 
-await testRelease('0afd114a', { 'a violator': false, compliant: true }, { keepsUrl: true, afterInit, more });
+await testRelease('0.12.0', { 'a violator': false, compliant: true }, { keepsUrl: true, afterInit, more });

@@ -7,9 +7,7 @@ import { expect, it } from 'vitest';
 import { afterInit, callsOf, KEY, testAnswers } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
-const { written, reviews, publicKey } = JSON.parse(
-  fs.readFileSync('test/compat/fixtures/c451c5c5/reviews.json', 'utf8'),
-);
+const { written, reviews, publicKey } = JSON.parse(fs.readFileSync('test/compat/fixtures/0.13.0/reviews.json', 'utf8'));
 
 function more(release) {
   testAnswers(release, [{ project: '.', time: written, calls: callsOf(reviews) }]);
@@ -28,4 +26,4 @@ function more(release) {
   });
 }
 
-await testRelease('c451c5c5', { 'a violator': false, compliant: true }, { keepsUrl: true, afterInit, more });
+await testRelease('0.13.0', { 'a violator': false, compliant: true }, { keepsUrl: true, afterInit, more });

@@ -29,7 +29,7 @@ async function startRegistry(folder) {
 }
 
 await testRelease(
-  'ada7d13',
+  '0.2.0',
   {
     'prefiltered: revision 2 denies': true,
     'attestor: unsigned': true,

@@ -28,7 +28,7 @@ function more({ json, read, expectRecorded }) {
 }
 
 await testRelease(
-  'a296064',
+  '0.3.0',
   { 'shadow decides nothing': false, violator: false, 'exception: one check': false, 'exception: patterns': true },
   { keepsUrl: true, more },
 );

@@ -95,7 +95,7 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
 }
 
 await testRelease(
-  '5ff5bd8',
+  '0.4.0',
   { 'exception: a true condition': false, 'exception: an image by pattern': true },
   { keepsUrl: true, afterInit, more },
 );

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { expectNames, expectTerraform, textOf } from './kept-names.ts';
 import { testRelease } from './recorded-release.ts';
 
-const FIXTURE = 'test/compat/fixtures/cac01ea';
+const FIXTURE = 'test/compat/fixtures/0.5.0';
 const DAY_SECONDS = 86_400;
 
 function more({ postern, json, read, at, serve, send, verdict, expectRecorded, recorded }) {
@@ -84,8 +84,8 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
   });
 
   it.each([
-    ['0.4.0', '5ff5bd8/gitops/.github/workflows/policies.yml'],
-    ['0.5.0', 'cac01ea/gitops/.github/workflows/policies-staging.yml'],
+    ['0.4.0', '0.4.0/gitops/.github/workflows/policies.yml'],
+    ['0.5.0', '0.5.0/gitops/.github/workflows/policies-staging.yml'],
   ])('the plan of the workflow of %s passes for a removed cluster that still reports', async (_, workflow) => {
     const [plan] = /sync --dry-run[\w -]+\w/.exec(textOf(`test/compat/fixtures/${workflow}`));
     fs.renameSync(at('fleet/edge.yaml'), at('edge.yaml'));
@@ -111,4 +111,4 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
   });
 }
 
-await testRelease('cac01ea', { 'host ports: listed': false, 'sysctls: listed': true }, { keepsUrl: true, more });
+await testRelease('0.5.0', { 'host ports: listed': false, 'sysctls: listed': true }, { keepsUrl: true, more });

@@ -19,7 +19,7 @@ import {
 } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
-const FIXTURE = 'test/compat/fixtures/1cfc54b';
+const FIXTURE = 'test/compat/fixtures/0.6.0';
 const { written, postponed, reviews } = JSON.parse(fs.readFileSync(`${FIXTURE}/reviews.json`, 'utf8'));
 
 /** A request can take several calls, one for each webhook that the API server called. */
@@ -40,7 +40,7 @@ function more(release) {
     for (const [index, { status, body }] of replies.entries()) expectAnswer(CALLS[index], status, body);
   });
 
-  it.each(platformsFor(release.commit))('the %s gives the recorded answers', async (platform) => {
+  it.each(platformsFor(release.version))('the %s gives the recorded answers', async (platform) => {
     const replies = await onPlatform(release, platform, written, CALLS.map(posted));
 
     for (const [index, one] of CALLS.entries()) expectAnswer(one, replies[index].status, replies[index].text);
@@ -111,7 +111,7 @@ function more(release) {
 }
 
 await testRelease(
-  '1cfc54b',
+  '0.6.0',
   { 'list: own end': false, 'list: shared namespace': true },
   { keepsUrl: true, afterInit, more },
 );

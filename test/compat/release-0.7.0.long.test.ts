@@ -21,7 +21,7 @@ import {
 } from './recorded-fleet.ts';
 import { kept, testRelease } from './recorded-release.ts';
 
-const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/a6540b5/${name}.json`, 'utf8'));
+const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/0.7.0/${name}.json`, 'utf8'));
 const { written, later, reviews } = frozen('reviews');
 const UPLOADS = frozen('requests');
 
@@ -142,7 +142,7 @@ function more(release) {
 }
 
 await testRelease(
-  'a6540b5',
+  '0.7.0',
   { 'base: a label': false, 'changes: a new object': false },
   { keepsUrl: true, afterInit: addProjects, more },
 );

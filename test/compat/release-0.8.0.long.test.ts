@@ -17,7 +17,7 @@ import {
 } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
-const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/5e4c9489/${name}.json`, 'utf8'));
+const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/0.8.0/${name}.json`, 'utf8'));
 const { written, later, reviews } = frozen('reviews');
 const UPLOADS = frozen('requests');
 
@@ -60,7 +60,7 @@ function more(release) {
 }
 
 await testRelease(
-  '5e4c9489',
+  '0.8.0',
   { 'suspended: it was resumed': false, 'changes: a new label': false },
   { keepsUrl: true, afterInit: addProjects, more },
 );

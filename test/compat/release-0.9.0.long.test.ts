@@ -17,7 +17,7 @@ import {
 } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
-const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/8c45964f/${name}.json`, 'utf8'));
+const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/0.9.0/${name}.json`, 'utf8'));
 const { written, reviews } = frozen('reviews');
 const UPLOADS = frozen('requests');
 
@@ -61,4 +61,4 @@ function more(release) {
   });
 }
 
-await testRelease('8c45964f', { '1.38: isMask': false }, { keepsUrl: true, afterInit: addProjects, more });
+await testRelease('0.9.0', { '1.38: isMask': false }, { keepsUrl: true, afterInit: addProjects, more });

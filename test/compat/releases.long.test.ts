@@ -56,9 +56,9 @@ function serve(store) {
   return (route, body) => hono.request(route, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) });
 }
 
-describe('e4efc45', () => {
+describe('format-1-unsigned', () => {
   it('its store is served, with its metric', async () => {
-    const ask = serve(fileStore((await copyOf('e4efc45')).store));
+    const ask = serve(fileStore((await copyOf('format-1-unsigned')).store));
     expect((await ask('/readyz')).status).toBe(200);
     expect(await (await ask('/metrics')).text()).toContain(
       'postern_refreshes_total{cluster="prod",result="changed"} 1',
@@ -66,7 +66,7 @@ describe('e4efc45', () => {
   });
 
   it('`inspect --store` and `compile --publish` work on it', async () => {
-    const { store, run } = await copyOf('e4efc45');
+    const { store, run } = await copyOf('format-1-unsigned');
     expect(await run('inspect', '--store', store)).toContain('inject-sidecar');
     const publish = async () =>
       JSON.parse(await run('compile', 'policies/latest-tag', '--publish', store, '--channel', 'stable', '-o', 'json'))
@@ -77,7 +77,7 @@ describe('e4efc45', () => {
   });
 
   it('one command signs it', async () => {
-    const { run, addKey, open } = await copyOf('e4efc45');
+    const { run, addKey, open } = await copyOf('format-1-unsigned');
     await addKey();
     expect((await serve(await open())('/readyz')).status).toBe(503);
     expect((await run('verify', '--sign')).match(/^signed/gm)).toHaveLength(3);
@@ -86,7 +86,7 @@ describe('e4efc45', () => {
   });
 });
 
-describe.each(['b642035', 'format-2', 'format-3'])('%s', (release) => {
+describe.each(['format-1', 'format-2', 'format-3'])('%s', (release) => {
   it('its URLs get the recorded answers', async () => {
     const { read, open } = await copyOf(release);
     const ask = serve(await open());
@@ -114,17 +114,17 @@ describe.each(['b642035', 'format-2', 'format-3'])('%s', (release) => {
 });
 
 describe.each([
-  'b642035',
+  'format-1',
   'format-2',
-  'ff4c1a5',
-  'ada7d13',
-  'a296064',
-  '5ff5bd8',
-  '1cfc54b',
-  'a6540b5',
-  '5e4c9489',
-  '8c45964f',
-  '614e45ff',
+  '0.1.0',
+  '0.2.0',
+  '0.3.0',
+  '0.4.0',
+  '0.6.0',
+  '0.7.0',
+  '0.8.0',
+  '0.9.0',
+  '0.10.0',
 ])('%s', (release) => {
   it('its commands and flags are all there', async () => {
     const recorded = JSON.parse(await (await copyOf(release)).read('verbs.json'));

@@ -1,6 +1,6 @@
 /** The releases that tests upgrade from. docs/maintainers/releasing.md says when to add one. */
 
-/** The newest first. `commit` also names the release's frozen project in test/compat/fixtures. */
+/** The newest first. `version` also names the release's frozen project in test/compat/fixtures. */
 export const RELEASES = [
   { version: '0.13.0', commit: 'c451c5c5' },
   { version: '0.12.0', commit: '0afd114a' },

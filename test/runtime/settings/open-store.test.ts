@@ -8,7 +8,7 @@ it('a server refuses a bucket without public keys', async () => {
 
 it('and a folder whose documents are signed, of which it could read none', async () => {
   const empty = temporaryFolder('store');
-  await expect(openTrustedStore('test/compat/fixtures/ada7d13/store', {})).rejects.toThrow('set POSTERN_PUBLIC_KEYS');
-  for (const unsigned of [empty, 'test/compat/fixtures/e4efc45/store'])
+  await expect(openTrustedStore('test/compat/fixtures/0.2.0/store', {})).rejects.toThrow('set POSTERN_PUBLIC_KEYS');
+  for (const unsigned of [empty, 'test/compat/fixtures/format-1-unsigned/store'])
     expect(await openTrustedStore(unsigned, {})).toHaveProperty('get');
 });

@@ -131,7 +131,7 @@ describe('earlier webhooks', () => {
 describe('a copy of a shipped mutation that changes placeholders', () => {
   const NAME = 'default-resource-requests';
   const OLD = ['policy', 'binding'].map((file) =>
-    parse(readFileSync(`test/compat/fixtures/a6540b5/policies/${NAME}/${file}.yaml`, 'utf8')),
+    parse(readFileSync(`test/compat/fixtures/0.7.0/policies/${NAME}/${file}.yaml`, 'utf8')),
   );
 
   it.each([true, false])('is named by a sync, a rollback and a promotion, if mutateFirst: %s', async (mutateFirst) => {

@@ -34,7 +34,7 @@ describe('a project of 0.5.0', () => {
     // The fixture lacks the files that are the same in both versions.
     await init(['--gitops', '--name=staging', '--store=s3://bundles']);
     fs.rmSync(join(folder, 'postern'), { recursive: true });
-    fs.cpSync('test/compat/fixtures/cac01ea/gitops', folder, { recursive: true });
+    fs.cpSync('test/compat/fixtures/0.5.0/gitops', folder, { recursive: true });
   });
 
   it('without edits gets the new templates, even without Git', async () => {
@@ -191,7 +191,7 @@ it('a workflow of 0.5.0 that was moved to the root, and signs in to the clusters
 });
 
 it('a project of 0.4.0 keeps its files, and gets a patch until Git has applied it', async () => {
-  fs.cpSync('test/compat/fixtures/5ff5bd8/gitops', folder, { recursive: true });
+  fs.cpSync('test/compat/fixtures/0.4.0/gitops', folder, { recursive: true });
   const before = read('serverless.yml');
 
   const first = await upgrade();
@@ -213,7 +213,7 @@ it.each([
 ])(
   'where a project of 0.4.0 has %j as the secret of its unsealing key, the patch sets one: %s',
   async (name, isSet) => {
-    fs.cpSync('test/compat/fixtures/5ff5bd8/gitops', folder, { recursive: true });
+    fs.cpSync('test/compat/fixtures/0.4.0/gitops', folder, { recursive: true });
     edit('serverless.yml', /# (POSTERN_UNSEALING_KEY_SECRET): .*/, `$1: ${name}`);
 
     shell('git apply 2>&1', (await upgrade()).out);
