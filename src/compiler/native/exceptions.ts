@@ -1,9 +1,9 @@
 /**
  * Writes the CEL that tells whether an exception covers a request, by its namespaces and objects.
  *
- * `exempts` of the engine decides the same in the function, which test/engine/policy/matching/exceptions.test.ts checks. One
- * thing differs: CEL has no clock, so an exception never expires here. with-exceptions.ts and the prefilter use it, in
- * two parts: `conditionOf` for each exception, and `withRequestNames` once around all of them.
+ * `exempts` of the engine decides the same in the function, which test/engine/policy/matching/exceptions.test.ts checks.
+ * One thing differs: CEL has no clock, so an exception never expires here. with-exceptions.ts and the prefilter use it,
+ * in two parts: `conditionOf` for each exception, and `withRequestNames` once around all of them.
  */
 import { literalText } from '#compiler/cel-text';
 import {
@@ -90,7 +90,8 @@ function isOneOf(variable: string, names: readonly string[]): string {
 
 /**
  * CEL for the name of an object that has only a `generateName`, such as `runner-*`. The API server generates the name
- * after the mutating phase. test/engine/policy/mutating/excepted-mutations.test.ts compares it with the engine's `nameToCome`.
+ * after the mutating phase. test/engine/policy/mutating/excepted-mutations.test.ts compares it with the engine's
+ * `nameToCome`.
  */
 const NAME_TO_COME =
   "[string(dyn(object).?metadata.?generateName.orValue(''))]" +

@@ -3,8 +3,8 @@
  * exception covers. marks.ts calls this, and variant.ts builds the tests for what is covered.
  *
  * The function lets a validation pass if it does so without those parts (`withoutExceptedParts`), and
- * test/compiler/compile/exceptions/allowed-values.test.ts compares the two. CEL cannot remove them from the object, so the clause
- * skips them:
+ * test/compiler/compile/exceptions/allowed-values.test.ts compares the two. CEL cannot remove them from the object,
+ * so the clause skips them:
  *
  *   containers.exists(c, bad(c))    becomes   containers.exists(c, bad(c) && !excepted(c))
  *   has(port.hostPort)              becomes   has(port.hostPort) && !allowed
