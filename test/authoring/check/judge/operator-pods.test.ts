@@ -110,7 +110,7 @@ const KINDS = [
 describe.each(KINDS)('a %s', (name, workload, paths, ownsItsPods) => {
   it('gets a warning for each template whose Pods would be denied', async () => {
     const { code, rows } = await check([workload]);
-    expect([code, rows[0].result, deniedPaths(rows[0])]).toEqual([0, 'warned', paths]);
+    expect([code, rows[0].result, deniedPaths(rows[0]), rows[0].notes]).toEqual([0, 'warned', paths, undefined]);
   });
 
   it(`is ${ownsItsPods ? '' : 'not '}covered by an exception that names it`, async () => {
@@ -166,6 +166,8 @@ it.each([
 });
 
 it.each([
+  ['a group of one has no workers', { size: 1 }, [{ kind: 'StatefulSet', name: 'llm' }], []],
+  ['unless they have one', { size: 2, leaderTemplate: template(false) }, [{ kind: 'StatefulSet', name: 'llm-*' }], []],
   ['only the leaders exist', {}, [{ kind: 'StatefulSet', name: 'llm' }], []],
   [
     'the workers are left',
@@ -294,6 +296,11 @@ it.each([
   ["Kruise's StatefulSet", custom('apps.kruise.io/v1beta1', 'StatefulSet', 'a', { template: template() }), true],
   ['a TaskRun', custom('tekton.dev/v1', 'TaskRun', 'a', { taskSpec: { steps: [CONTAINER] } }), true],
   ['a Workflow', custom('argoproj.io/v1alpha1', 'Workflow', 'a', { templates: [{ container: CONTAINER }] }), true],
+  ['containers inside a list', custom('example.com/v1', 'Plan', 'a', { jobs: [{}, template()] }), true],
+  ['a RayCluster of another group', { ...rayCluster(template()), apiVersion: 'example.com/v1' }, true],
+  ['a CustomResourceDefinition', custom('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'a', template()), false],
+  ['a template without containers', rayCluster({ spec: { hostPID: true } }), false],
+  ["Kruise's Rollout", custom('rollouts.kruise.io/v1beta1', 'Rollout', 'a', { workloadRef: { name: 'a' } }), false],
   ['steps without images', custom('example.com/v1', 'Plan', 'a', { steps: [{ name: 'wait' }] }), false],
   ['containers in the status', { ...custom('example.com/v1', 'Report', 'a', {}), status: template().spec }, false],
   [
@@ -359,6 +366,13 @@ describe('a Rollout with workloadRef', () => {
   ])('%s', async (_, others, options, result) => {
     const { rows } = await check([rollout, ...others], options);
     expect([rows[0].result, rows[0].notes]).toEqual([result, undefined]);
+  });
+
+  it('takes the object of the kind and name that it refers to', async () => {
+    const other = custom('apps/v1', 'Deployment', 'other', { template: template() });
+    const ofOther = custom(rollout.apiVersion, 'Rollout', 'other', { workloadRef: { ...workloadRef, name: 'other' } });
+    const { rows } = await check([rollout, ofOther, deployment(false), other, { ...deployment(), kind: 'ReplicaSet' }]);
+    expect(rows.slice(0, 2).map(({ result }) => result)).toEqual(['allowed', 'denied']);
   });
 
   it('gets a note if its namespace has no such Deployment', async () => {
