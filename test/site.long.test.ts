@@ -127,6 +127,11 @@ describe.skipIf(!browserPath)('the site', () => {
       ['new policy', 'Write policies'],
       ['rotate key', 'Rotate the signing key'],
       ['KMS', 'Rotate the signing key'],
+      ['cert-manager', 'certificate-issuers'],
+      ['External Secrets', 'external-secret-keys'],
+      ['Flux', 'flux-service-accounts'],
+      ['Argo CD', 'argo-projects'],
+      ['Karpenter', 'A resource of an add-on'],
       ['signing key lost', 'The signing key is lost'],
     ]) {
       await page.getByRole('searchbox').fill(words);

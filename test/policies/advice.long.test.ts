@@ -340,6 +340,34 @@ const ADVICE = [
     withVolume({ projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } }),
   ],
   ['write a --duration of at most 168h', a.tokenFor(169 * 3_600), a.tokenFor(168 * 3_600)],
+
+  // Add-ons
+  ['write the project of your team', a.application({ spec: { project: 'default' } }), a.application()],
+  ['write another issuerRef', a.certificate({ spec: { issuerRef: { name: 'public' } } }), a.certificate()],
+  [
+    'write spec.serviceAccountName, or spec.kubeConfig.secretRef for another cluster',
+    a.helmRelease({ spec: { serviceAccountName: null } }),
+    a.helmRelease(),
+    a.helmRelease({ spec: { serviceAccountName: null, kubeConfig: { secretRef: { name: 'edge' } } } }),
+  ],
+  [
+    'write a key that begins with one of its prefixes in that store and has no ..',
+    a.reading('teams/blog/db'),
+    a.reading('teams/shop/db'),
+    a.pushing('teams/shop/db'),
+  ],
+  [
+    'name each key in data or extract',
+    a.externalSecret({ spec: { dataFrom: [{ find: { tags: { team: 'shop' } } }] } }),
+    a.reading('teams/shop/db'),
+    a.externalSecret({ spec: { dataFrom: [{ extract: { key: 'teams/shop/db' } }] } }),
+  ],
+  ['name each key in data', a.pushSecret({ spec: { dataTo: [{}] } }), a.pushing('teams/shop/db')],
+  [
+    'name each store',
+    a.pushSecret({ spec: { secretStoreRefs: [{ kind: 'ClusterSecretStore', labelSelector: {} }] } }),
+    a.pushSecret(),
+  ],
 ];
 
 /** These messages give no advice, or none that ends in a request which the policies see. */

@@ -11,6 +11,8 @@ export const VALIDATING = SHIPPED_NAMES.filter((name) => existsSync(`policies/${
 
 /** What a team fills in. Without it, these policies allow everything. */
 const SETTINGS = {
+  'certificate-issuers': { public: 'site' },
+  'external-secret-keys': { vault: 'teams/{namespace}/\nshared/\n' },
   'ingress-classes': { public: 'site' },
   'ingress-hosts': { 'site.example.com': 'site' },
 };
@@ -25,7 +27,7 @@ export function documentsOf(name) {
   return loadManifests(sources).documents;
 }
 
-function withSettings(document) {
+export function withSettings(document) {
   const data = document.kind === 'ConfigMap' && SETTINGS[document.name];
   return data ? { ...document, object: { ...document.object, data } } : document;
 }

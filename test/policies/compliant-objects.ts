@@ -97,3 +97,20 @@ export const update = (oldObject, patch, subResource = '') => ({
   object: patched(oldObject, patch),
   subResource,
 });
+
+const clusterIssuer = (name) => ({ spec: { issuerRef: { kind: 'ClusterIssuer', name } } });
+export const certificate = maker('cert-manager.io/v1', 'Certificate', clusterIssuer('internal'));
+export const certificateRequest = maker('cert-manager.io/v1', 'CertificateRequest', clusterIssuer('internal'));
+export const application = maker('argoproj.io/v1alpha1', 'Application', { spec: { project: 'shop' } }, 'argocd');
+export const helmRelease = maker('helm.toolkit.fluxcd.io/v2', 'HelmRelease', {
+  spec: { serviceAccountName: 'deployer' },
+});
+
+const vault = { kind: 'ClusterSecretStore', name: 'vault' };
+export const externalSecret = maker('external-secrets.io/v1', 'ExternalSecret', { spec: { secretStoreRef: vault } });
+export const reading = (key) => externalSecret({ spec: { data: [{ secretKey: 'password', remoteRef: { key } }] } });
+export const pushSecret = maker('external-secrets.io/v1alpha1', 'PushSecret', { spec: { secretStoreRefs: [vault] } });
+export const pushing = (remoteKey) => pushSecret({ spec: { data: [{ match: { remoteRef: { remoteKey } } }] } });
+export const secretStore = maker('external-secrets.io/v1', 'SecretStore', {
+  spec: { provider: { aws: { service: 'SecretsManager', region: 'eu-west-1' } } },
+});

@@ -23,6 +23,8 @@ const inSite = { metadata: { namespace: 'site' } };
 const reclaiming = (persistentVolumeReclaimPolicy) => ({ spec: { persistentVolumeReclaimPolicy } });
 const byController = (name, request) => ({ ...request, user: `system:serviceaccount:kube-system:${name}` });
 const by = (user, object) => ({ object, user });
+const PUBLIC_ISSUER = { spec: { issuerRef: { name: 'public' } } };
+const CERT_MANAGER = 'system:serviceaccount:cert-manager:cert-manager';
 const vault = a.pod(labelled({ exec: 'false' }));
 const routesOf = (matchExpressions) =>
   a.gatewayWith({ allowedRoutes: { namespaces: { from: 'Selector', selector: { matchExpressions } } } });
@@ -512,6 +514,45 @@ const HARMS = {
     ],
     ['an update that drops the field', a.update(a.cronJob(), { spec: { concurrencyPolicy: null } }), DENIED],
     ['a run by hand', a.job(), '`kubectl create job --from`'],
+  ],
+  'argo-projects': [
+    ['an update that drops the field', a.update(a.application(), { spec: { project: null } }), DENIED],
+    ["another team's project", a.application({ spec: { project: 'blog' } }), 'also that of another team'],
+    [
+      'another source for an older violator',
+      a.update(a.application({ spec: { project: 'default' } }), { spec: { source: { path: 'other' } } }),
+      'still change its other fields',
+    ],
+  ],
+  'certificate-issuers': [
+    ['the child', a.certificateRequest(PUBLIC_ISSUER), DENIED],
+    ['the parent', a.ingress(annotated({ 'cert-manager.io/cluster-issuer': 'public' })), 'annotation for an issuer'],
+    ['the Certificate for that parent', by(CERT_MANAGER, a.certificate(PUBLIC_ISSUER)), DENIED],
+    ['a renewal', by(CERT_MANAGER, a.certificateRequest(PUBLIC_ISSUER)), ADMITTED],
+    [
+      'other hosts for an older violator',
+      a.update(a.certificate(PUBLIC_ISSUER), { spec: { dnsNames: ['site.example.com'] } }),
+      'still change its other fields',
+    ],
+  ],
+  'external-secret-keys': [
+    ['a push', a.pushing('teams/blog/db'), DENIED],
+    ['a way out of the prefix', a.reading('teams/shop/../blog/db'), DENIED],
+    ['a store of its own', a.secretStore(), "can borrow the controller's cloud identity"],
+    [
+      'another target for an older violator',
+      a.update(a.reading('teams/blog/db'), { spec: { target: { name: 'other' } } }),
+      'still change its other fields',
+    ],
+  ],
+  'flux-service-accounts': [
+    ['an update that drops the field', a.update(a.helmRelease(), { spec: { serviceAccountName: null } }), DENIED],
+    ['a stronger account', a.helmRelease({ spec: { serviceAccountName: 'admin' } }), 'any account of the namespace'],
+    [
+      'another chart for an older violator',
+      a.update(a.helmRelease({ spec: { serviceAccountName: null } }), { spec: { chartRef: { name: 'other' } } }),
+      'still change its other fields',
+    ],
   ],
 };
 

@@ -6,9 +6,16 @@ export const NATIVE_POLICIES: readonly string[] = SHIPPED_NAMES.filter(
   (name) => !readFileSync(`policies/${name}/README.md`, 'utf8').includes('Only the function can run this policy'),
 );
 
-/** Those of them whose tests need no CustomResourceDefinition. `test/cluster/policies/gateway.cluster.ts` has the others. */
+/** The policies for the resources of add-ons, such as cert-manager. */
+export const ADD_ON_POLICIES: readonly string[] = SHIPPED_NAMES.filter((name) =>
+  readFileSync(`policies/${name}/policy.yaml`, 'utf8').includes('postern/category: Add-ons'),
+);
+
+/** The native policies whose tests need no CustomResourceDefinition. `test/cluster/policies` has the others too. */
 export const BUILTIN_POLICIES: readonly string[] = NATIVE_POLICIES.filter(
-  (name) => !readFileSync(`policies/${name}/policy.yaml`, 'utf8').includes('gateway.networking.k8s.io'),
+  (name) =>
+    !ADD_ON_POLICIES.includes(name) &&
+    !readFileSync(`policies/${name}/policy.yaml`, 'utf8').includes('gateway.networking.k8s.io'),
 );
 
 /** Flags that leave the others out. */

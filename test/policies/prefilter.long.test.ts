@@ -10,7 +10,8 @@ import { judgeOf } from '../compiler/prefilter/judge.ts';
 import { varied } from '../fuzz/prefilter-requests.ts';
 import { shippedDocuments } from '../support/fixtures/shipped.ts';
 import { random } from '../support/random.ts';
-import { documentsOf } from './all-denying.ts';
+import { documentsOf, withSettings } from './all-denying.ts';
+import { ADD_ON_POLICIES } from './native.ts';
 
 it.for(SHIPPED_NAMES)('%s calls exactly when it does something', (name) => {
   const { tests, params = [] } = parse(readFileSync(`policies/${name}/test/tests.yaml`, 'utf8'));
@@ -79,13 +80,33 @@ it.each([
   expect(judge.sent(request, 'mutate')).toEqual({ calls: [], errors: [] });
 });
 
-it('all policies on Deny fit into one configuration, with room for the shards that keep the stall short', () => {
-  const { compiled } = compilePolicies(SHIPPED_NAMES.flatMap(documentsOf));
-  const { obstacles, diagnostics } = judgeOf(compiled, {
-    kubernetes: '1.34',
-    excludedNamespaces: ['kube-system', 'kube-node-lease'],
-  });
+function denyingJudge(documents) {
+  const options = { kubernetes: '1.34', excludedNamespaces: ['kube-system', 'kube-node-lease'] };
+  return judgeOf(compilePolicies(documents).compiled, options);
+}
+const NEEDS_FACTS = /`(?:resource\.|images\.|namespaceObject)/;
 
-  expect(obstacles.filter((reason) => !/`(?:resource\.|images\.|namespaceObject)/.test(reason))).toEqual([]);
+it('all policies but those for add-ons fit into one configuration on Deny, with room for the shards that keep the stall short', () => {
+  const names = SHIPPED_NAMES.filter((name) => !ADD_ON_POLICIES.includes(name));
+  const { obstacles, diagnostics } = denyingJudge(names.flatMap(documentsOf));
+
+  expect(obstacles.filter((reason) => !NEEDS_FACTS.test(reason))).toEqual([]);
   expect(diagnostics.map(({ code }) => code)).not.toContain('slow-prefilter');
+});
+
+it('the policies for add-ons are filtered on Deny, with their settings', () => {
+  const { obstacles, diagnostics } = denyingJudge(ADD_ON_POLICIES.flatMap(documentsOf).map(withSettings));
+
+  expect([obstacles, diagnostics]).toEqual([[], []]);
+});
+
+it('with the policies for add-ons beside all others, no binding that denies loses its room', () => {
+  const documents = SHIPPED_NAMES.flatMap(documentsOf).map(withSettings);
+  const denying = documents.filter(({ object }) => object.spec?.validationActions?.includes('Deny'));
+
+  const unfiltered = denyingJudge(documents)
+    .diagnostics.filter(({ code, message }) => code === 'not-filtered' && !NEEDS_FACTS.test(message))
+    .flatMap(({ message }) => message.split(': ').at(-1).split(', '));
+
+  expect(denying.map(({ name }) => name).filter((name) => unfiltered.includes(name))).toEqual([]);
 });

@@ -4,7 +4,9 @@
  */
 export const SHIPPED_NAMES: readonly string[] = [
   'anonymous-access',
+  'argo-projects',
   'bare-pods',
+  'certificate-issuers',
   'cluster-admins',
   'default-namespace',
   'default-resource-requests',
@@ -13,6 +15,8 @@ export const SHIPPED_NAMES: readonly string[] = [
   'disruption-budgets',
   'drainable-budgets',
   'external-ips',
+  'external-secret-keys',
+  'flux-service-accounts',
   'gateway-allowed-routes',
   'gateway-tls',
   'host-namespaces',

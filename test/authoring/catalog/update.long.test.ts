@@ -28,7 +28,8 @@ const RELEASES = Object.fromEntries(
     JSON.parse(gunzipSync(readFileSync(`deploy/upgrade-from/policies-${release}.json.gz`))),
   ]),
 );
-const NAMES = SHIPPED_NAMES;
+/** The policies that those releases had. */
+const NAMES = SHIPPED_NAMES.filter((name) => name in RELEASES['0.6.0']);
 
 let folder = '';
 beforeEach(() => {

@@ -13,6 +13,7 @@ import { NATIVE_POLICIES } from '../../policies/native.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import type { ClusterAccess } from '../harness/cluster.ts';
 import { listOf } from '../harness/project.ts';
+import { ADD_ON_RESOURCES, installAddOns } from './add-on-definitions.ts';
 import { installGatewayApi } from './gateway-definitions.ts';
 
 const root = fileURLToPath(new URL('../../../policies', import.meta.url));
@@ -29,6 +30,7 @@ beforeAll(async () => {
   cluster = await borrowCluster();
   client = connect({ url: cluster.url, token: 'admin' });
   await installGatewayApi(cluster);
+  await installAddOns(cluster);
 });
 afterAll(async () => {
   client?.close();
@@ -117,7 +119,8 @@ async function warningsOf(test: JsonObject, policy: string): Promise<readonly st
 function pathOf(object: JsonObject, test: JsonObject): string {
   const { group, version } = parseApiVersion(stringAt(object, 'apiVersion')) ?? { group: '', version: '' };
   const kind: GroupVersionKind = { group, version, kind: stringAt(object, 'kind') };
-  const known = builtinResource(kind) ?? GATEWAY_RESOURCES.find((one) => one.kind === kind.kind);
+  const known =
+    builtinResource(kind) ?? [...GATEWAY_RESOURCES, ...ADD_ON_RESOURCES].find((one) => one.kind === kind.kind);
   const { resource = '', namespaced = false } = known ?? {};
   const namespace = stringAt(test, 'namespace') || stringAt(object, 'metadata', 'namespace') || 'default';
   const base = group === '' ? `api/${version}` : `apis/${group}/${version}`;

@@ -9,6 +9,7 @@ import type { DraftedException } from './documents.ts';
 
 /** The policies whose `params.yaml` is the usual place for what they deny, and what to write there. */
 const SETTINGS: ReadonlyMap<string, string> = new Map([
+  ['certificate-issuers', 'the namespace'],
   ['cluster-admins', 'the subjects'],
   ['host-path-volumes', 'the folder'],
   ['ingress-classes', 'the namespace'],

@@ -52,6 +52,11 @@ const IMAGE_PREFIX = matching(
   'ghcr.io/example/',
   /^(?!.*\/\/)[a-z\d][-a-z\d._:/@]*$/,
 );
+const KEY_PREFIX = matching(
+  'how a key begins, with `{namespace}` as its only placeholder',
+  'teams/{namespace}/',
+  /^(?!\s|- )(?:[^,*{}]|\{namespace\})+(?<!\s)$/,
+);
 const MIRROR = matching(
   'a registry with an optional path',
   'mirror.example.com/hub',
@@ -105,8 +110,11 @@ const POD_SECURITY: ShippedParams = {
 /** The formats of the shipped policies' params, by the name of the policy. */
 export const SHIPPED_PARAMS: ReadonlyMap<string, ShippedParams> = new Map(
   Object.entries({
+    'argo-projects': { keys: { projects: listOf(NAME) } },
+    'certificate-issuers': { others: { key: NAME, ...listOf(NAMESPACE) } },
     'cluster-admins': { keys: { subjects: trimmedListOf(SUBJECT) } },
     'external-ips': { keys: { addresses: listOf(ADDRESS) } },
+    'external-secret-keys': { others: { key: NAME, ...listOf(KEY_PREFIX) } },
     'host-path-volumes': { keys: { folders: listOf(FOLDER) } },
     'image-mirror': { others: { key: REGISTRY, value: MIRROR, urlVariable: 'mirrors' } },
     'image-registries': { keys: { registries: trimmedListOf(IMAGE_PREFIX) } },

@@ -30,6 +30,16 @@ describe('postern catalog', () => {
     expect(await run('catalog', 'severity')).toMatchObject({ code: 2 });
   });
 
+  it.each([
+    ['cert-manager', 'certificate-issuers'],
+    ['External Secrets', 'external-secret-keys'],
+    ['Flux', 'flux-service-accounts'],
+    ['Argo CD', 'argo-projects'],
+  ])('finds the policy for %s, which serves no control of a standard', async (addOn, name) => {
+    const { out } = await run('catalog', addOn, '-o', 'json');
+    expect(JSON.parse(out).find((policy) => policy.name === name).controls).toEqual({});
+  });
+
   it('says when no policy fits', async () => {
     expect(await run('catalog', 'xyzzy')).toMatchObject({ code: 2, err: 'postern: no policy has `xyzzy`\n' });
   });

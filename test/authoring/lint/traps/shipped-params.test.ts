@@ -35,6 +35,8 @@ it.each([
   ['a kind in lower case', 'cluster-admins', { subjects: 'user:jane' }, '`User:jane`'],
   ['an account with a colon', 'cluster-admins', { subjects: 'ServiceAccount:ci:deploy' }, '<namespace>/<name>'],
   ['a range of addresses', 'external-ips', { addresses: '192.0.2.0/24' }, 'not an IP address'],
+  ['a wildcard in a prefix', 'external-secret-keys', { vault: 'teams/{namespace}/*' }, 'write `teams/{namespace}/`'],
+  ['another placeholder', 'external-secret-keys', { vault: 'teams/{{namespace}}/' }, 'its only placeholder'],
   ['a relative folder', 'host-path-volumes', { folders: 'mnt/disks' }, 'absolute path'],
   ['a unit that Kubernetes lacks', 'resource-limits', { maxMemory: '32GB' }, '"32GB" is not a quantity'],
   ['a number with a line end', 'replicas', { min: '2\n' }, 'write `2`'],
@@ -46,6 +48,7 @@ it.each([
 it.each([
   ['a mirror as a URL', 'image-mirror', { 'docker.io': 'https://mirror.example.com:5000/hub/\n' }],
   ['spaces that the policy trims', 'image-registries', { registries: ' ghcr.io/shop/ \n\n' }],
+  ['prefixes of keys', 'external-secret-keys', { vault: 'teams/{namespace}/\nShared items/\n' }],
   ['a group of LDAP', 'pod-exec', { groups: 'CN=Site Ops,OU=groups' }],
   ['a folder with a final slash', 'host-path-volumes', { folders: '/mnt/disks/' }],
   ['an address of IPv6', 'external-ips', { addresses: '2001:db8::1' }],
