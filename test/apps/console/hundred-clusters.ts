@@ -1,8 +1,9 @@
 /** 100 clusters with 52 shipped policies and their audits, without a store: for tests and pictures of the console. */
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
 import { selected, standingOf, standingRows } from '#fleet/report';
+import { ADD_ON_POLICIES } from '../../policies/native.ts';
 
-const POLICIES = SHIPPED_NAMES.slice(0, 52);
+const POLICIES = SHIPPED_NAMES.filter((name) => !ADD_ON_POLICIES.includes(name)).slice(0, 52);
 const named = (prefix, length) => Array.from({ length }, (_, at) => `${prefix}-${at + 1}`);
 const NAMES = [
   ...named('dev', 10),
