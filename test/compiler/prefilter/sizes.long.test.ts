@@ -5,7 +5,7 @@ import { once } from '#engine/values';
 import { NAMES } from '../../cluster/kyverno/policies.ts';
 import { importedCases, shippedCases } from '../../cluster/prefilter/cases.ts';
 import { boundaryOf, fuzzSizes, growRandomly, metersOf } from '../../fuzz/prefilter-sizes.ts';
-import { NATIVE_POLICIES } from '../../policies/native.ts';
+import { ADD_ON_POLICIES, NATIVE_POLICIES } from '../../policies/native.ts';
 import { exception } from '../../support/fixtures/manifests.ts';
 import {
   compliantIngress,
@@ -21,7 +21,9 @@ import { create, GROWING, ownerReferences, pipeline, podOf, update } from './gro
 import { compile, judgeOf, policy, rule } from './judge.ts';
 
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));
-const allShipped = once(() => judgeOf(compile(withDomains(shippedDenying(NATIVE_POLICIES, 200), 100))));
+/** The sizes in docs/reference/limits.md are for these. */
+const WITHOUT_ADD_ONS = NATIVE_POLICIES.filter((name) => !ADD_ON_POLICIES.includes(name));
+const allShipped = once(() => judgeOf(compile(withDomains(shippedDenying(WITHOUT_ADD_ONS, 200), 100))));
 
 /** The requests of an imported case have only what a real API server needs to replay them. */
 const withCreates = ({ objects, requests }) => ({ objects, requests: requests.map(({ object }) => create(object)) });
@@ -140,7 +142,7 @@ describe('under all shipped policies, an outage admits', () => {
   it('that Deployment also beside a rule for all resources of another API group', () => {
     const matchConstraints = { resourceRules: [rule('*', ['rbac.authorization.k8s.io'])] };
     const owned = policy('owned', "'team' in object.metadata.?labels.orValue({})", { matchConstraints });
-    const judge = judgeOf(compile([...shippedDenying(NATIVE_POLICIES, 200), ...owned]));
+    const judge = judgeOf(compile([...shippedDenying(WITHOUT_ADD_ONS, 200), ...owned]));
     expect(judge.sent(update(workload(1_000), workload(950))).calls).not.toContain('fail');
     expect(judge.sent(create(compliantRole(1))).calls).toContain('fail');
   });
