@@ -130,7 +130,6 @@ describe.skipIf(!browserPath)('the site', () => {
       ['cert-manager', 'certificate-issuers'],
       ['External Secrets', 'external-secret-keys'],
       ['Flux', 'flux-service-accounts'],
-      ['Argo CD', 'argo-projects'],
       ['Karpenter', 'A resource of an add-on'],
       ['signing key lost', 'The signing key is lost'],
     ]) {
@@ -141,6 +140,15 @@ describe.skipIf(!browserPath)('the site', () => {
     await hit('The signing key is lost').click();
     await page.locator('main').getByRole('heading', { name: 'The signing key is lost' }).waitFor();
     expect(page.url()).toBe(`${address}docs/operate/recovery.html#the-signing-key-is-lost`);
+  });
+
+  it('finds the policy for Argo CD beside the guides to delivery with it', async () => {
+    const page = await open('');
+    await page.getByRole('button', { name: 'Search' }).click();
+    await page.getByRole('searchbox').fill('Argo CD');
+
+    const hits = () => page.locator('.results a').evaluateAll((links) => links.map((link) => link.href));
+    await expect.poll(hits, { timeout: 30_000 }).toContainEqual(expect.stringContaining('argo-projects'));
   });
 
   it("finds the section for the users' own words first, and no source file", async () => {
