@@ -17,6 +17,7 @@ const PAGES = [
   'operate/rollouts',
   'guides/ci',
   'operate/upgrade',
+  'guides/clusters-without-join',
   'guides/exceptions',
   'guides/hand-written-webhooks',
 ];

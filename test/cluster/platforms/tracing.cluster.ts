@@ -1,4 +1,4 @@
-/** "Traces" of docs/operate/function.md: from a real API server, through `postern serve`, to a collector. */
+/** docs/operate/traces.md: from a real API server, through `postern serve`, to a collector. */
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { send } from '../../hosts/send.ts';
