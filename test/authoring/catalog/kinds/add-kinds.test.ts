@@ -192,6 +192,21 @@ it("the kind's binding gets the team's selectors and exempt names, also through 
   expect(await outcomes()).toEqual([WARNED, [], []]);
 });
 
+it('a binding for some Deployments by name gets a twin for those names', async () => {
+  await add('');
+  const named =
+    '{apiGroups: [apps], apiVersions: [v1], operations: ["*"], resources: [deployments], resourceNames: [web]}';
+  edit('binding.yaml', /$/, `  matchResources:\n    resourceRules:\n    - ${named}\n`);
+  await add(KIND);
+  expect([await actionsOn('Rollout'), await actionsOn('Rollout', { name: 'other' })]).toEqual([WARNED, []]);
+});
+
+it('a policy that denies only new Deployments does the same for the kind, and says so', async () => {
+  const { text } = await add(`--deny ${KIND}`, 'read-only-root');
+  expect(text).toContain('rollouts.argoproj.io are denied when they are created, but updates only get a warning');
+  expect(await actionsOn('Rollout')).toEqual(['Deny read-only-root-rollouts']);
+});
+
 it('where only Pods have a binding, the kind gets one that warns', async () => {
   await add('--deny');
   edit('binding.yaml', /---[\s\S]*/, '');
