@@ -39,6 +39,7 @@ const LATE = [
   [/^\.\/custom-resource\.ts$/, ['definedVersion', 'preparedCustom', 'takeInCustom', 'takeInUndefined']],
   [/^\.\/service-updates\.ts$/, ['withAllocatedValues', 'withoutStaleServiceFields']],
   [/^\.\/rule-corrections\.ts$/, ['groupCorrection', 'unknownResource']],
+  [/^\.\/repeated-object\.ts$/, ['repeatedObjectError']],
   [/\/go-sort\.ts$/, ['sortedIndices']],
   [/\/diff-lines\.ts$/, ['diffLines']],
   [/\/explain\.ts$/, ['explain', 'explainAll'], /src\/compiler\/compile\//],

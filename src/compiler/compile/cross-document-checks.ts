@@ -1,12 +1,13 @@
 /** Checks across documents: policies without a binding, bindings without a policy, and repeated objects. */
 
-import { type Diagnostic, position, type Span } from '#engine/diagnostics';
+import type { Diagnostic } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledValidatingPolicy } from '#engine/policy';
 import { type CompiledPolicy, clusterSelectorOf } from '#engine/policy';
 import { findComparison, queryExpressions, readPath } from './expressions/queries.ts';
 import { listWrittenExpressions } from './expressions/written-expressions.ts';
 import type { PolicyDocument } from './policy-document.ts';
+import { repeatedObjectError } from './repeated-object.ts';
 import { specOf } from './spec.ts';
 
 /** Policies without a binding, and bindings without a policy. The API accepts both, and both have no effect. */
@@ -81,15 +82,7 @@ export function findRepeatedObjects(documents: readonly PolicyDocument[]): reado
       seen.set(key, [...others, document]);
       return [];
     }
-    return [
-      {
-        severity: 'error',
-        code: 'duplicate-object',
-        message: `${document.kind} \`${document.name}\` is defined twice`,
-        span: document.span(['metadata', 'name']),
-        help: `the other one is in ${placeText(first.span(['metadata', 'name']))}${overrideAdvice(document, first)}`,
-      },
-    ];
+    return [repeatedObjectError(document, first, isParam(document))];
   });
 }
 
@@ -101,20 +94,6 @@ function areForOtherClusters(one: PolicyDocument, other: PolicyDocument): boolea
 
 function isParam({ kind }: PolicyDocument): boolean {
   return !/AdmissionPolicyBinding$|^Exception$/.test(kind);
-}
-
-/** Continues the help for two params of which only one has a selector, as a default and its override. Otherwise empty. */
-function overrideAdvice(document: PolicyDocument, other: PolicyDocument): string {
-  const [selector, second] = [document, other].flatMap(({ object }) => clusterSelectorOf(object) ?? []);
-  if (!isParam(document) || selector === undefined || second !== undefined) return '';
-
-  const [, key, value] = /^\s*([\w./-]+)\s*==?\s*([\w.-]+)\s*$/.exec(selector) ?? [];
-  const example = key === undefined ? '' : `, such as \`${key}!=${value}\``;
-  return `. The one without \`postern/clusters\` is for all clusters, and nothing overrides it: give it a selector for the remaining clusters${example}`;
-}
-
-function placeText({ source, start }: Span): string {
-  return `${source.name}:${position(source, start).line}`;
 }
 
 /** Bindings without a param for policies that read one: `params` is null then. */
