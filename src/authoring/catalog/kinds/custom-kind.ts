@@ -60,7 +60,7 @@ export function kindCaveats(kinds: readonly string[]): readonly string[] {
 }
 
 function untestedCaveats(kind: string): readonly string[] {
-  const untested = `The policies assume that ${kind} have a Pod template at spec.template. That is untested, so let them warn first.`;
+  const untested = `The policies assume that ${kind} have a Pod template at spec.template. That is untested, so let them warn first: where they are denied, set the validationActions of their own bindings to [Warn, Audit].`;
 
   const known = CUSTOM_WORKLOAD_KINDS.find(({ resource, group }) => `${resource}.${group}` === kind);
   if (!known || 'spec.template' in known.templates) return [untested];

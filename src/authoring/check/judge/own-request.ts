@@ -9,6 +9,7 @@ import { appliedUpdate } from './applied-update.ts';
 import { type JudgeContext, quiet } from './context.ts';
 import type { RequestOrigin } from './decision-findings.ts';
 import { evaluateRequest, type RequestAnswer } from './evaluate-request.ts';
+import { withoutRolloutNulls } from './rollout-nulls.ts';
 
 /** The request for an object itself, and the answer to it. */
 export interface OwnRequest {
@@ -31,7 +32,8 @@ export async function evaluateOwnRequest(given: ObjectToJudge, context: JudgeCon
   const previous = given.oldObject ? undefined : given.previous;
   const creation = previous && (await evaluateEarlierCreation(given, context));
   const { object, oldObject } = previous ? appliedUpdate(given.object, previous, creation?.mutated) : given;
-  const change = isDeleted ? { oldObject: object } : { object, ...(oldObject ? { oldObject } : {}) };
+  const [sent, replaced] = [withoutRolloutNulls(object), oldObject && withoutRolloutNulls(oldObject)];
+  const change = isDeleted ? { oldObject: sent } : { object: sent, ...(replaced && { oldObject: replaced }) };
 
   const isStored = resource !== undefined;
   const { user, isWriterUnknown } = chooseWriter(object, isStored, context);

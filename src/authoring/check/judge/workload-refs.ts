@@ -2,6 +2,7 @@
  * A Rollout of Argo can take its Pod template from another object, which it names in `workloadRef`. This finds that
  * object among the checked files, and builds the Rollout as its controller sees it.
  */
+import { sep } from 'node:path';
 import { findTemplateKind } from '#engine/kubernetes';
 import { editAt, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import type { ObjectToJudge } from '../results.ts';
@@ -21,8 +22,8 @@ export function workloadRefOf(object: JsonObject): { readonly kind: string; read
 }
 
 /**
- * Finds the object that a Rollout refers to. Two overlays can render the same name, so one from the Rollout's own
- * kustomization or file is preferred. Otherwise the last one counts.
+ * Finds the object that a Rollout refers to. Two overlays or folders can have the same name, so the one whose
+ * kustomization or file is nearest to the Rollout's is preferred. Among equals, the last one counts.
  */
 export function findReferenced(
   rollout: ObjectToJudge,
@@ -30,12 +31,21 @@ export function findReferenced(
 ): ObjectToJudge | undefined {
   const { kind, name } = workloadRefOf(rollout.object) ?? {};
   const namespaceOf = ({ object }: ObjectToJudge): string => stringAt(object, 'metadata', 'namespace') || 'default';
-  const sourceOf = ({ place }: ObjectToJudge): string | undefined => place?.kustomization ?? place?.file;
 
   const named = candidates
     .filter(({ object }) => object['kind'] === kind && stringAt(object, 'metadata', 'name') === name)
     .filter((candidate) => namespaceOf(candidate) === namespaceOf(rollout));
-  return named.findLast((candidate) => sourceOf(candidate) === sourceOf(rollout)) ?? named.at(-1);
+  return named.toSorted((first, second) => nearness(first, rollout) - nearness(second, rollout)).at(-1);
+}
+
+/** Counts the leading parts that the paths of two objects share. An object without a file has none. */
+function nearness(subject: ObjectToJudge, other: ObjectToJudge): number {
+  const partsOf = ({ place }: ObjectToJudge): readonly string[] =>
+    (place?.kustomization ?? place?.file)?.split(sep) ?? [];
+  const [parts, otherParts] = [partsOf(subject), partsOf(other)];
+
+  const differing = parts.findIndex((part, index) => part !== otherParts[index]);
+  return differing < 0 ? parts.length : differing;
 }
 
 /** Returns the Rollout with the template of the referenced object, and with its selector unless it has one itself. */

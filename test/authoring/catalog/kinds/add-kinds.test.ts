@@ -289,7 +289,11 @@ it('a policy that reads no Pod template is named, and not copied', async () => {
 
 it.each([
   ['rollouts.argoproj.io', 0, /^(?![\s\S]*untested)/],
-  ['widgets.example.com', 0, /at spec.template. That is untested, so let them warn first.\nThe prefilter/],
+  [
+    'widgets.example.com',
+    0,
+    /at spec.template. That is untested, so let them warn first: .*\[Warn, Audit\].\nThe prefilter/,
+  ],
   ['rayclusters.ray.io', 0, /warning: a RayCluster has none there/],
   ['Rollout.argoproj.io', 2, /write `rollouts.argoproj.io`/],
   ['rollouts', 2, /not the name of a CustomResourceDefinition/],

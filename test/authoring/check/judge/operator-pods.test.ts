@@ -327,6 +327,18 @@ it('without a policy for Pods, there is no note', async () => {
   expect(rows[0]).not.toHaveProperty('notes');
 });
 
+it.each([
+  ['argoproj.io/v1alpha1', 'Rollout', 'allowed'],
+  ['apps.kruise.io/v1beta1', 'CloneSet', 'denied'],
+])('a key without a value in the template of a %s %s is %s, as in a cluster', async (apiVersion, kind, result) => {
+  const expression = 'object.spec.template.spec.containers.all(c, c.?env.orValue([]).all(e, e.name != "KEY"))';
+  const rules = policy('variables', expression, {
+    matchConstraints: { resourceRules: [rule('*', ['argoproj.io', 'apps.kruise.io'], ['CREATE'], ['*'])] },
+  });
+  const object = custom(apiVersion, kind, 'web', { template: { spec: { containers: [{ ...CONTAINER, env: null }] } } });
+  expect((await check([object], { rules })).rows[0].result).toBe(result);
+});
+
 describe('a Rollout with workloadRef', () => {
   const workloadRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'base' };
   const rollout = custom('argoproj.io/v1alpha1', 'Rollout', 'cart', { workloadRef });
@@ -366,6 +378,15 @@ describe('a Rollout with workloadRef', () => {
   ])('%s', async (_, others, options, result) => {
     const { rows } = await check([rollout, ...others], options);
     expect([rows[0].result, rows[0].notes]).toEqual([result, undefined]);
+  });
+
+  it('prefers the one in its own folder', async () => {
+    const files = { 'prod/a': [deployment(false)], 'prod/b': [rollout], 'test/a': [deployment()], 'test/b': [rollout] };
+    const { rows } = await check([elsewhere], { files, flags: Object.keys(files).map((name) => `@${name}`) });
+    expect(rows.filter(({ object }) => object.startsWith('Rollout')).map(({ result }) => result)).toEqual([
+      'allowed',
+      'denied',
+    ]);
   });
 
   it('takes the object of the kind and name that it refers to', async () => {
