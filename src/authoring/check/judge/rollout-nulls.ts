@@ -15,7 +15,8 @@ export function withoutRolloutNulls(object: JsonObject): JsonObject {
 
 function withoutNullFields(object: JsonObject): JsonObject {
   const fields = Object.entries(object).filter(([, value]) => value !== null);
-  return Object.fromEntries(fields.map(([name, value]) => [name, pruned(value)]));
+  // Argo's schema does not describe the items of `volumes`, so they keep their nulls, as in `emptyDir:`.
+  return Object.fromEntries(fields.map(([name, value]) => [name, name === 'volumes' ? value : pruned(value)]));
 }
 
 function pruned(value: Json): Json {

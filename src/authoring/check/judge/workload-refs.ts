@@ -40,8 +40,9 @@ export function findReferenced(
 
 /** Counts the leading parts that the paths of two objects share. An object without a file has none. */
 function nearness(subject: ObjectToJudge, other: ObjectToJudge): number {
+  // An empty part ends the folder, so that a file in the same folder is nearer than one in a subfolder.
   const partsOf = ({ place }: ObjectToJudge): readonly string[] =>
-    (place?.kustomization ?? place?.file)?.split(sep) ?? [];
+    (place?.kustomization ?? place?.file)?.split(sep).toSpliced(-1, 0, '') ?? [];
   const [parts, otherParts] = [partsOf(subject), partsOf(other)];
 
   const differing = parts.findIndex((part, index) => part !== otherParts[index]);

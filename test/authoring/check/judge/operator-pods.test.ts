@@ -339,6 +339,14 @@ it.each([
   expect((await check([object], { rules })).rows[0].result).toBe(result);
 });
 
+it("a Rollout's volume keeps a key without a value, which names its type", async () => {
+  const matchConstraints = { resourceRules: [rule('rollouts', ['argoproj.io'], ['CREATE'], ['*'])] };
+  const rules = policy('volumes', "'emptyDir' in object.spec.template.spec.volumes[0]", { matchConstraints });
+  const spec = { containers: [CONTAINER], volumes: [{ name: 'tmp', emptyDir: null }] };
+  const { rows } = await check([custom('argoproj.io/v1alpha1', 'Rollout', 'web', { template: { spec } })], { rules });
+  expect(rows[0].result).toBe('allowed');
+});
+
 describe('a Rollout with workloadRef', () => {
   const workloadRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'base' };
   const rollout = custom('argoproj.io/v1alpha1', 'Rollout', 'cart', { workloadRef });
@@ -381,7 +389,12 @@ describe('a Rollout with workloadRef', () => {
   });
 
   it('prefers the one in its own folder', async () => {
-    const files = { 'prod/a': [deployment(false)], 'prod/b': [rollout], 'test/a': [deployment()], 'test/b': [rollout] };
+    const files = {
+      'prod/a': [deployment(false)],
+      'prod/b': [rollout],
+      'prod/test/a': [deployment()],
+      'prod/test/b': [rollout],
+    };
     const { rows } = await check([elsewhere], { files, flags: Object.keys(files).map((name) => `@${name}`) });
     expect(rows.filter(({ object }) => object.startsWith('Rollout')).map(({ result }) => result)).toEqual([
       'allowed',
