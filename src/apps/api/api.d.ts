@@ -191,7 +191,7 @@ export function createWebhook(settings: object): Promise<Webhook>;
 export class InputError extends Error {}
 
 /**
- * There is no verdict: a fact is missing, or the request is past a limit.
+ * The policies could not decide the request, because a fact is missing or the request exceeds a limit.
  *
  * @example
  * ```ts

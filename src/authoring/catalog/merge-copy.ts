@@ -46,7 +46,8 @@ export async function mergeFile(policy: string, file: OutdatedFile, versions: Ve
   if (added.kinds.length === 0 || yours === undefined || ![BINDING, DENY_OFF].includes(file.name))
     return mergeEdits(policy, file, versions, io);
 
-  // What `--kind` has written is no edit of the team, and must follow the release's bindings.
+  // `--kind` generated some of these bindings and exclusions, so they must not be merged as the team's edits. Remove
+  // them, merge the rest, and generate them again from the merged bindings.
   const copy = new Map(versions.copy).set(file.name, withoutKindBindings(yours, added));
   const merged = await mergeEdits(policy, file, { ...versions, copy }, io);
   if (!merged.hasConflict) return { ...merged, text: keepingKindBindings(yours, merged.text, added) };

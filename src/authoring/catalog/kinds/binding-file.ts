@@ -13,7 +13,7 @@ const EXCLUSIONS = [...MATCH, 'excludeResourceRules'];
 export interface FileDocument {
   /** With its line `---`, if it has one. */
   readonly text: string;
-  /** Empty if the document is no map, or cannot be read. */
+  /** The parsed document. It is `{}` if the document has a syntax error, or is not a YAML mapping. */
   readonly object: JsonObject;
 }
 

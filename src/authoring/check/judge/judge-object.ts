@@ -67,7 +67,8 @@ export async function judgeObject(given: ObjectToJudge, context: JudgeContext): 
 
 /**
  * Evaluates the object that a Rollout names in `workloadRef`, to get its template as the cluster would store it. Its
- * findings are not used, because it has a result of its own. Returns `undefined` if there is no such object.
+ * findings are ignored here, because `check` reports that object separately. Returns `undefined` if the object is not
+ * in the files, or cannot be decoded.
  */
 async function evaluateReferenced(given: ObjectToJudge, context: JudgeContext): Promise<OwnRequest | undefined> {
   const { referencedWorkloads = [] } = context.customWorkloads ?? {};
