@@ -3,6 +3,7 @@
  * object among the checked files, and builds the Rollout as its controller sees it.
  */
 import { sep } from 'node:path';
+import { typeOf } from '#authoring/simulate';
 import { findTemplateKind } from '#engine/kubernetes';
 import { editAt, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import type { ObjectToJudge } from '../results.ts';
@@ -14,7 +15,7 @@ export const REFERABLE_TYPES: readonly string[] = ['apps/v1/Deployment', 'apps/v
 
 /** Returns the kind and name in the `workloadRef` of a Rollout. `undefined` for any other object. */
 export function workloadRefOf(object: JsonObject): { readonly kind: string; readonly name: string } | undefined {
-  const isRollout = `${stringAt(object, 'apiVersion')}/${stringAt(object, 'kind')}` === ROLLOUT_TYPE;
+  const isRollout = typeOf(object) === ROLLOUT_TYPE;
   const reference = objectAt(object, 'spec', 'workloadRef');
   const hasOwnTemplate = objectsAt(object, 'spec', 'template', 'spec', 'containers').length > 0;
   if (!isRollout || !reference || hasOwnTemplate) return undefined;
