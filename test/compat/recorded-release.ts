@@ -15,7 +15,7 @@ import { RUNS_ALL } from '../support/runs-all.ts';
 import { NODE } from '../support/short-lived-node.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-/** Each command of these is always replayed. The recording of 0.8.0 is the latest that has all commands. */
+/** Each command of these is always replayed. The recording of 0.8.0 has the most kinds of stored data. */
 const WHOLE_RECORDINGS = [LAST_RELEASE.version, '0.8.0'];
 /** Of the other recordings, these commands are: they read the stored data of its format. */
 const READS_STORE = /^(status|verify|history|report|why|inspect|sync --dry-run|check --(selector|all))\b/;

@@ -125,6 +125,7 @@ describe.each([
   '0.8.0',
   '0.9.0',
   '0.10.0',
+  '0.15.0',
 ])('%s', (release) => {
   it('its commands and flags are all there', async () => {
     const recorded = JSON.parse(await (await copyOf(release)).read('verbs.json'));
