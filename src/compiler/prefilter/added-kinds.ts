@@ -2,8 +2,9 @@
  * The custom kinds that `postern add --kind` has added to a policy for Pod templates.
  *
  * Without a schema, each field of such a template needs guards for its type, so the filter of one policy could take
- * most of the room in a webhook. A binding for only those kinds is therefore not filtered. The policy opts in by the
- * name of a match condition, because a bundle keeps those, and no annotations.
+ * most of the room in a webhook. The filter of a binding for only those kinds therefore has nothing but the policy's
+ * match conditions, which let an update pass that leaves the template alone. The policy opts in by the name of a match
+ * condition, because a bundle keeps those, and no annotations.
  */
 import type { Rule } from '#engine/webhook';
 

@@ -95,8 +95,6 @@ export function evaluatorIn(cluster: string | undefined, fallback: string = DEFA
 
 /** Translates the policy for each case and param. A filter that grows too large is replaced by `unfiltered`. */
 function compileFilter(subject: BindingSubject, evaluator: ConstantEvaluator): BindingFilter {
-  if (subject.obstacle?.name === FOR_ADDED_KINDS) return unfiltered(subject, subject.obstacle);
-
   try {
     const treesByParam = subject.params.map((param) => ({
       ...policyTrees(subject, param, evaluator),
@@ -123,37 +121,40 @@ export function readsObject({ cases }: BindingFilter): boolean {
     .some((tree) => readsAny(tree, 'object', 'pod'));
 }
 
-/**
- * Builds a filter that ignores the policy's expressions, and sends every request that the binding selects.
- *
- * Its first clause belongs to no validation, so only an exception from the whole policy switches that one off.
- */
+/** Builds a filter that ignores the policy's expressions, and sends every request that the binding selects. */
 export function unfiltered(subject: BindingSubject, obstacle: Node | undefined): BindingFilter {
-  const { validations = [] } = 'validations' in subject.policy ? subject.policy : {};
-  const clauses: readonly FilterClause[] = [
+  const clauses = objectingAlways(subject);
+  return { cases: selectedCases(subject).map((requestCase) => ({ ...requestCase, matches: TRUE, clauses })), obstacle };
+}
+
+/** The first clause belongs to no validation, so only an exception from the whole policy switches that one off. */
+function objectingAlways({ policy, mayFail }: BindingSubject): readonly FilterClause[] {
+  const { validations = [] } = 'validations' in policy ? policy : {};
+  return [
     { objection: TRUE, effect: 'actions' },
-    ...(subject.mayFail ? [{ objection: TRUE, effect: 'denial' } as const] : []),
+    ...(mayFail ? [{ objection: TRUE, effect: 'denial' } as const] : []),
     ...validations.map((_, validation) => ({ objection: TRUE, effect: 'actions', validation }) as const),
   ];
-  return { cases: selectedCases(subject).map((requestCase) => ({ ...requestCase, matches: TRUE, clauses })), obstacle };
 }
 
 /**
  * Translates a policy's expressions for one case. The first clause is for a match condition that fails. Those of the
  * validations and audit annotations follow. A mutating policy has a single clause, which objects unless the variable
- * `NEEDS_PATCH` is false and no match condition fails.
+ * `NEEDS_PATCH` is false and no match condition fails. For an added kind, only the match conditions are translated.
  */
 function clausesOf(
-  { policy }: BindingSubject,
+  subject: BindingSubject,
   trees: PolicyTrees & { readonly earlier: Translations },
   { roots }: Case,
   evaluator: ConstantEvaluator,
 ): Pick<CaseFilter, 'matches' | 'clauses'> {
+  const { policy } = subject;
   const translate = translator(roots, trees.variables, evaluator, trees.earlier);
   const conditions = trees.conditions.map(translate).map(asCondition);
   // k8s: one false condition skips the policy, also if another one fails
   const matches = simplify(and(...conditions.map(({ isFalse }) => not(isFalse))));
   if (matches.value === false) return { matches, clauses: [] };
+  if (subject.obstacle?.name === FOR_ADDED_KINDS) return { matches, clauses: objectingAlways(subject) };
 
   const matchError: FilterClause = { objection: not(and(...conditions.map(({ ok }) => ok))), effect: 'actions' };
   if ('mutations' in policy) {
