@@ -125,6 +125,8 @@ const CLAIMS = ['persistentvolumeclaims', 'resourceclaims'];
 const schemas = once(() => EXACT_VERSIONS.map((version) => linkNative(builtinNative(version))));
 /** A field that is always present and has this value. */
 const fixed = (value: string): ShapeField => requiredField(shapeOfValue(value));
+/** A request for the resource itself has no `subResource`. */
+const subresourceField = (name = ''): ShapeField => (name ? fixed(name) : optionalField(NOTHING));
 
 /**
  * Builds the case for one entry of a rule's `resources`, such as `pods/exec`. It has exact shapes only if the resource
@@ -156,7 +158,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
   });
   const object = template ? withTemplate(typed, template, template.length === 0 ? 'Pod' : 'PodTemplateSpec') : typed;
   const request = {
-    subResource: subresource ? fixed(subresource) : optionalField(NOTHING),
+    subResource: subresourceField(subresource),
     kind: requiredField(withFields(KIND, { kind: fixed(kind.kind) })),
     resource: resourceField(group, resource),
     ...(row.namespaced ? { namespace: requiredField(NAME) } : {}),
@@ -210,8 +212,11 @@ function untypedCase(identity: Omit<Case, 'family' | 'roots'>, base: Shape): Cas
     kind: optionalField(STRING_SHAPE),
     metadata: optionalField(orNull(METADATA)),
   });
-  const { operation, group, resource } = identity;
-  const request = group === undefined || resource === undefined ? {} : { resource: resourceField(group, resource) };
+  const { operation, group, resource, subresource } = identity;
+  const request =
+    group === undefined || resource === undefined
+      ? {}
+      : { resource: resourceField(group, resource), subResource: subresourceField(subresource) };
   return { ...identity, family: resource ? '' : '*', roots: operationRoots(operation, object, request, true) };
 }
 
