@@ -16,7 +16,7 @@ import type { Case } from './cases.ts';
 import { type ConstantEvaluator, constantEvaluatorFor } from './constants.ts';
 import { CLAUSE_PASSES, runPasses } from './passes/index.ts';
 import { simplify } from './passes/simplify.ts';
-import { type PolicyTrees, policyTrees } from './policy-trees.ts';
+import { LEFT_TO_FUNCTION, type PolicyTrees, policyTrees } from './policy-trees.ts';
 import { type CaseSelection, selectedCases } from './selection.ts';
 import type { BindingSubject } from './subject.ts';
 import { isOfType } from './translate/lists.ts';
@@ -197,9 +197,10 @@ function annotationClauses(result: Translated): readonly FilterClause[] {
 
 /** Finds the first part that a webhook cannot evaluate. A part that simplifying removes does not count. */
 function firstUnknown(cases: readonly CaseFilter[]): Node | undefined {
+  const isObstacle = ({ kind, name }: Node): boolean => kind === 'unknown' && name !== LEFT_TO_FUNCTION;
   for (const { matches, clauses } of cases) {
     for (const tree of [matches, ...clauses.map(({ objection }) => objection)]) {
-      const found = tree.hasUnknown ? findNode(simplify(tree), ({ kind }) => kind === 'unknown') : undefined;
+      const found = tree.hasUnknown ? findNode(simplify(tree), isObstacle) : undefined;
       if (found) return found;
     }
   }

@@ -35,6 +35,14 @@ export interface PolicyTrees {
   readonly annotations: readonly Node[];
 }
 
+/**
+ * A policy's author keeps a variable out of the filter by a name that begins like this. The function then decides each
+ * request whose verdict depends on that variable.
+ */
+const UNFILTERED_PREFIX = 'posternUnfiltered';
+/** The name of the `unknown` node for such a variable. It is the author's choice, so it is no obstacle. */
+export const LEFT_TO_FUNCTION = 'the policy leaves it to the function';
+
 const REQUEST_NAMES = ['object', 'oldObject', 'request'];
 
 /** Caches the trees before folding, by the path of the expression. They are the same for all bindings and params. */
@@ -87,7 +95,8 @@ export function policyTrees(
 
   // In order, since a variable can read the earlier ones.
   for (const [index, { name, expression }] of policy.variables.entries()) {
-    const { tree, type } = read(expression, 'variables', index, 'expression');
+    const { tree: written, type } = read(expression, 'variables', index, 'expression');
+    const tree = name.startsWith(UNFILTERED_PREFIX) ? unknown(LEFT_TO_FUNCTION) : written;
     declared.push(type ? { name, type } : { name });
 
     const wholeName = `variables.${name}`;
