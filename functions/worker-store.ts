@@ -19,7 +19,7 @@ export default class extends WorkerEntrypoint<{ readonly BUNDLES: R2BucketLike }
     const { etag, size } = object;
     const arrayBuffer = object.arrayBuffer?.bind(object);
 
-    // To return the stream itself would lock it, and a function before 0.14.0 could no longer call `arrayBuffer`.
+    // To return the stream itself would lock it, and the function could no longer call `arrayBuffer`.
     const openBody = async () => object.body;
     return { etag, size, ...(arrayBuffer ? { arrayBuffer, openBody } : {}) };
   }

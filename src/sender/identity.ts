@@ -19,7 +19,7 @@ import {
   uidOf,
 } from '#fleet/operations/for-sender.ts';
 import { type Cluster, copyNoticeKey } from '#runtime/bundle';
-import { type CopyNotice, copyNoticeText } from '#runtime/report-schemas';
+import { copyNoticeText } from '#runtime/report-schemas';
 import { replaceReport } from './replace-report.ts';
 
 /** The sender runs in another cluster than the one that has its name. */
@@ -82,10 +82,10 @@ export async function storeCopyNotice(
   { store, now }: Fleet,
   name: string,
   cluster: Cluster,
-  copy: Pick<CopyNotice, 'uid' | 'replacesFacts'>,
+  uid: string,
 ): Promise<void> {
   const time = iso(now());
   const last = await readCopyNotice(store, name, cluster);
   const since = last && isRecent(last.time, now()) ? last.since : time;
-  await replaceReport(store, copyNoticeKey(name), copyNoticeText({ time, since, ...copy }));
+  await replaceReport(store, copyNoticeKey(name), copyNoticeText({ time, since, uid }));
 }

@@ -20,7 +20,6 @@ import {
   iso,
   nativeObjectsIn,
   observe,
-  olderCopyIn,
   probeCluster,
   readReport,
   seesFreshSidecars,
@@ -96,7 +95,7 @@ export async function sendProbe(
   const lostRevision = probed.kind === 'answered' ? await findLost?.(cluster, probed.report.revision) : undefined;
   const sender = { ...senderStatus(fleet, uid, failures), time, ...(lostRevision && { lostRevision }) };
   const report = { proof, sender: withoutTokens(sender, installed) };
-  await storeReport(fleet, name, cluster, last, report);
+  await storeReport(fleet, name, report);
   return { context, ...report };
 }
 
@@ -113,14 +112,14 @@ export async function sendStatus(
   const cluster = await existingCluster(fleet.store, name);
   const client = fleet.cluster(givenContext ?? contextOf(fleet.project, name, cluster));
   const uidOrError = await requireOwnCluster(fleet, name, cluster, client).catch((error: Error) => error);
-  if (uidOrError instanceof OtherCluster) return storeCopyNotice(fleet, name, cluster, { uid: uidOrError.uid });
+  if (uidOrError instanceof OtherCluster) return storeCopyNotice(fleet, name, cluster, uidOrError.uid);
 
   const last = await lastReport(fleet, name, cluster);
   if (typeof uidOrError === 'string') {
     const uid = uidOrError;
     // Drop the last probe if it was made in another cluster.
     const proof = uid === '' || last.proof?.uid === uid ? last.proof : undefined;
-    return storeReport(fleet, name, cluster, last, { proof, sender: senderStatus(fleet, uid, failures) });
+    return storeReport(fleet, name, { proof, sender: senderStatus(fleet, uid, failures) });
   }
 
   // The sender cannot tell which cluster it runs in. That is worth reporting, unless a recent probe shows that another
@@ -128,9 +127,8 @@ export async function sendStatus(
   const hasRecentProbe = last.proof && timeSince(Date.parse(last.proof.time), fleet.now()) < TWO_REPORTS_MS;
   if (hasRecentProbe) throw uidOrError;
 
-  // Without its own uid, it cannot tell whether `last` came from a copy either. So `storeReport` gets an empty one.
   const sender = senderStatus(fleet, last.sender?.uid ?? '', { probe: uidOrError.message, ...failures });
-  await storeReport(fleet, name, cluster, {}, { ...last, sender });
+  await storeReport(fleet, name, { ...last, sender });
 }
 
 /**
@@ -165,21 +163,8 @@ async function lastReport({ store }: Fleet, name: string, cluster: Cluster): Pro
   return found instanceof Error ? {} : found;
 }
 
-/**
- * Replaces the report `last` with `report`. If `last` came from a copy of the cluster, this also stores a notice of
- * that copy. An older sender stores no such notice itself, so the report that is overwritten here may be the copy's
- * only trace.
- */
-async function storeReport(
-  fleet: Fleet,
-  name: string,
-  cluster: Cluster,
-  last: SenderReport,
-  report: SenderReport,
-): Promise<void> {
-  await replaceReport(fleet.store, probeKey(name), senderReportText(report));
-  const copy = olderCopyIn(last, report.sender?.uid ?? '', fleet.now());
-  if (copy) await storeCopyNotice(fleet, name, cluster, { uid: copy.uid, replacesFacts: true });
+async function storeReport({ store }: Fleet, name: string, report: SenderReport): Promise<void> {
+  await replaceReport(store, probeKey(name), senderReportText(report));
 }
 
 function senderStatus({ now, signer, project }: Fleet, uid: string, failures: SenderStatus['failures']): SenderStatus {

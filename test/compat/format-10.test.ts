@@ -42,16 +42,12 @@ it('only a bundle that calls the function has the format, which older functions 
   expect([await formatOf(guideScanPolicy()), await formatOf(ALL_SCANS)]).toEqual([10, 3]);
 });
 
-it('a function of format 9 gets no such bundle, and the channel leaves format 10 with the call', async () => {
+it('a channel has the bundle format 10 as long as it has the call', async () => {
   const world = await createWorld();
   const formatAfter = async (policies) => {
     await world.publish([policies, attestor]);
     return (await readChannel(world.store, 'stable')).channel.bundleFormat;
   };
 
-  world.app = { fetch: () => Response.json({ documents: 9 }) };
-  await expect(formatAfter(guideScanPolicy())).rejects.toThrow('deploy first');
-
-  world.app = world.startFunction();
   expect([await formatAfter(guideScanPolicy()), await formatAfter(ALL_SCANS)]).toEqual([10, undefined]);
 });

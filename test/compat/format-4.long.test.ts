@@ -12,7 +12,7 @@ import { fileStore } from '#runtime/store/fs.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { NO_ACCESS } from '../fleet/operations/fake-cluster.ts';
 import { createWorld } from '../fleet/operations/world.ts';
-import { exception, namespace, object, policy } from '../support/fixtures/manifests.ts';
+import { namespace, object } from '../support/fixtures/manifests.ts';
 
 const pod = (namespace, name, spec = {}) => ({
   ...object('Pod', 'web', namespace),
@@ -80,18 +80,4 @@ it('a frozen store serves the webhooks that were made for it, and holds the proo
   expect(prod.outage.summary).toBe('an outage refuses violators of maps; admits the rest');
   world.app = undefined;
   expect(await verdicts()).toBe('admitted admitted refused admitted admitted');
-});
-
-it('a function of format 3 stops only a publish that needs format 4', async () => {
-  const world = await createWorld();
-  world.app = { fetch: () => Response.json({ documents: 3 }) };
-  const excepted = (namespace) => [
-    policy('maps'),
-    exception('e', { policies: ['maps'], namespaces: [namespace], expires: '2099-01-01' }),
-  ];
-  world.writes.length = 0;
-  await expect(world.publish(excepted('team-*'))).rejects.toThrow('deploy first');
-  expect(world.writes).toEqual([]);
-  await world.publish(excepted('team-a'));
-  expect(world.writes).not.toEqual([]);
 });

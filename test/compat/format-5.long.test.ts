@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { loadPolicies, viewOf } from '#engine/policy';
 import { fleetStatus, inventoryReader, readCluster, readInventory } from '#fleet/operations';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
-import { clusterFormatOf, decodeBundle, factsKey, readChannel, signedStore } from '#runtime/bundle';
+import { decodeBundle, factsKey, readChannel, signedStore } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { NO_ACCESS } from '../fleet/operations/fake-cluster.ts';
 import { createWorld } from '../fleet/operations/world.ts';
@@ -33,10 +33,7 @@ it('a frozen store serves the cluster by the snapshot and the report that its ow
     'admitted',
   ]);
   const cluster = await readCluster(store, 'prod');
-  expect([clusterFormatOf(cluster), cluster.keys]).toEqual([
-    5,
-    project.clusters.prod.credentials.map(({ key }) => key),
-  ]);
+  expect(cluster.keys).toEqual(project.clusters.prod.credentials.map(({ key }) => key));
   const { clusters } = await fleetStatus(
     world.fleet({ store, archive: createArchive(store), cluster: () => NO_ACCESS }),
     true,
@@ -56,7 +53,7 @@ it('the frozen mark of a snapshot that was too large denies', async () => {
   expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('denied');
 });
 
-it('a function of format 4 gets no exception with a condition, also on a channel that has format 4', async () => {
+it('an exception with a condition raises the bundle format of a channel from 4 to 5', async () => {
   const world = await createWorld();
   const excepted = (spec) => [policy('maps'), exception('e', { policies: ['maps'], expires: '2099-01-01', ...spec })];
   const [patterned, conditional] = [
@@ -67,10 +64,7 @@ it('a function of format 4 gets no exception with a condition, also on a channel
     await world.publish(excepted(spec));
     return (await readChannel(world.fleet().store, 'stable')).channel.bundleFormat;
   };
-  world.app = { fetch: () => Response.json({ documents: 4 }) };
   expect(await formatAfter(patterned)).toBe(4);
-  await expect(formatAfter(conditional)).rejects.toThrow('deploy first');
-  world.app = { fetch: () => Response.json({ documents: 5 }) };
   expect([await formatAfter(conditional), await formatAfter(patterned)]).toEqual([5, 4]);
 });
 

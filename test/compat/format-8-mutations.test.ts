@@ -28,7 +28,7 @@ it('frozen records have patches, exceptions, revisions and workloads', async () 
   });
 });
 
-it('a function of format 7 gets no such bundle, and the channel leaves format 8 with the exception', async () => {
+it('a channel has the bundle format 8 as long as it has the exception', async () => {
   const world = await createWorld();
   const spared = exception('legacy', { mutations: ['mark'], expires: '2099-01-01' });
   const formatAfter = async (...more) => {
@@ -36,9 +36,5 @@ it('a function of format 7 gets no such bundle, and the channel leaves format 8 
     return (await readChannel(world.store, 'stable')).channel.bundleFormat;
   };
 
-  world.app = { fetch: () => Response.json({ documents: 7 }) };
-  await expect(formatAfter(spared)).rejects.toThrow('deploy first');
-
-  world.app = world.startFunction();
   expect([await formatAfter(spared), await formatAfter()]).toEqual([8, undefined]);
 });

@@ -1,10 +1,9 @@
 /** Format 9: a cluster's document with suspensions. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { decodeCluster, encodeCluster, isInEffect } from '#runtime/bundle';
+import { decodeCluster, isInEffect } from '#runtime/bundle';
 
 const frozen = new Uint8Array(readFileSync('test/compat/fixtures/format-9/suspended-cluster.json'));
-const fieldsOf = (bytes) => JSON.parse(new TextDecoder().decode(bytes));
 
 it('a frozen document has a suspension that was ended, and one that holds', () => {
   const { suspensions } = decodeCluster(frozen);
@@ -14,12 +13,4 @@ it('a frozen document has a suspension that was ended, and one that holds', () =
     ['guard', false],
     ['strict', true],
   ]);
-});
-
-it('suspensions change only `connection`, where older readers ignore what they do not know', () => {
-  const { suspensions, ...plain } = decodeCluster(frozen);
-  const stored = fieldsOf(encodeCluster({ ...plain, suspensions }));
-
-  expect(stored).toEqual(fieldsOf(frozen));
-  expect({ ...stored, connection: {} }).toEqual({ ...fieldsOf(encodeCluster(plain)), connection: {} });
 });

@@ -1,12 +1,11 @@
-/** A fleet that b642035 connected, while its command and then its function are upgraded. */
+/** A fleet that b642035 connected, without routings. */
 import { beforeEach, expect, it } from 'vitest';
 import { webhookConfigurations } from '#compiler/webhook';
 import { changeCluster, fleetStatus, undeclaredClusters } from '#fleet/operations';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
-import { NOT_FOUND, rejectionResponse } from '#runtime/admission';
-import { channelKey, publish } from '#runtime/bundle';
+import { publish } from '#runtime/bundle';
 import { createWorld } from '../fleet/operations/world.ts';
-import { build, exception, inEnv, NOT_BAD, namespace, policy } from '../support/fixtures/manifests.ts';
+import { build, inEnv, NOT_BAD, namespace, policy } from '../support/fixtures/manifests.ts';
 
 let world: Awaited<ReturnType<typeof createWorld>>;
 const [NARROW, WIDE] = [['prod'], ['prod', 'dev']].map((values) => policy('maps', NOT_BAD, inEnv(...values)));
@@ -24,31 +23,6 @@ beforeEach(async () => {
   const { documents } = webhookConfigurations(compiled, { url: `${world.project.url}/v1/clusters/prod/old` });
   world.cluster('prod').put(documents[0].object, namespace('prod', { env: 'prod' }), namespace('dev', { env: 'dev' }));
   world.writes.length = 0;
-});
-
-it.each([
-  ['is old', { fetch: () => rejectionResponse(NOT_FOUND) }],
-  ['cannot be asked', undefined],
-])('while the function %s, only what b642035 reads is written', async (_, app) => {
-  world.app = app;
-  await expect(world.publish([WIDE])).rejects.toThrow('deploy first');
-  await expect(world.publish([NARROW, exception('e', { policies: ['maps'], expires: '2028-01-01' })])).rejects.toThrow(
-    'deploy first',
-  );
-  await expect(world.connect('prod')).rejects.toThrow('deploy first');
-  expect(world.writes).toEqual([]);
-  await world.publish([policy('maps', 'false', inEnv('prod'))], { candidate: { percent: 10 } });
-  const written = JSON.parse(new TextDecoder().decode((await world.store.get(channelKey('stable'))).bytes));
-  expect(Object.keys(written)).toEqual([
-    'channel',
-    'revision',
-    'createdAt',
-    'digest',
-    'candidate',
-    'reason',
-    'changes',
-  ]);
-  expect([written.channel, Object.keys(written.candidate)]).toEqual([1, ['digest', 'clusters']]);
 });
 
 it('its old URLs keep the revision that they cover, until one sync takes the fleet over', async () => {

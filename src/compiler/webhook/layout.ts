@@ -34,9 +34,8 @@ import { type RoutingEntry, scopedRules } from './routing-entry.ts';
 import { isEnforcing } from './subjects.ts';
 
 export interface LayoutOptions extends WebhookSettings, AddressLimits {
-  /** These four are as in `RoutingOptions`. */
+  /** These three are as in `RoutingOptions`. */
   readonly mutateFirst: boolean;
-  readonly lacksNameRanges: boolean;
   readonly splitsVersions: boolean;
   readonly carriesAccess: boolean;
   /** Whether the entries will get a prefilter. */
@@ -148,9 +147,7 @@ function layoutMaker(phase: Phase, views: Views, options: LayoutOptions): (group
       options.splitsVersions ? planByConversions(members, main.customResources, isMixed, grouping) : grouping(members);
     const grouped = options.carriesAccess ? planByAccess(bound, options.lacks, byConversions) : byConversions(bound);
 
-    const plans = isSorted
-      ? splitRequests(sortEntries(grouped, main.activeExceptions ?? [], !options.lacksNameRanges))
-      : grouped;
+    const plans = isSorted ? splitRequests(sortEntries(grouped, main.activeExceptions ?? [])) : grouped;
     return { plans, entries: plainEntries(phase, plans, options) };
   };
 }

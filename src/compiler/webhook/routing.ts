@@ -58,8 +58,6 @@ export interface RoutingOptions {
   readonly prefilter?: boolean | undefined;
   /** Mutations run before the webhooks of others, and by name wherever that matters. */
   readonly mutateFirst?: boolean | undefined;
-  /** What answers the webhooks is older than store format 9, so no entry may have a range of names. */
-  readonly lacksNameRanges?: boolean;
   /** `self-managed` by default. */
   readonly provider?: Provider | undefined;
   /** How long the API server waits for each call; 5 by default. */
@@ -151,13 +149,12 @@ export function planRouting(
 
 /** Fills in the defaults of the options that layout.ts needs, and decides whether the entries get a prefilter. */
 function layoutOptionsOf(main: CompiledPolicies, settings: EntrySettings, options: RoutingOptions): LayoutOptions {
-  const { mutateFirst = false, lacksNameRanges = false, splitsVersions = false, carriesAccess = false } = options;
+  const { mutateFirst = false, splitsVersions = false, carriesAccess = false } = options;
   const { kubernetes, timeoutSeconds = DEFAULT_TIMEOUT_SECONDS, caBundleLength = 0 } = options;
 
   return {
     ...settings,
     mutateFirst,
-    lacksNameRanges,
     splitsVersions,
     carriesAccess,
     kubernetes,

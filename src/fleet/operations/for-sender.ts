@@ -36,7 +36,7 @@ export { rebuiltFix } from './hints.ts';
 export { foreignPolicies } from './objects/foreign-policies.ts';
 export { configurationAsJson, type Installed, nativeObjectsIn, WEBHOOK_RESOURCES } from './objects/installed.ts';
 export { defaultingLimitRanges, seesFreshSidecars } from './objects/neighbours.ts';
-export { isRecent, olderCopyIn } from './observe/by-sender.ts';
+export { isRecent } from './observe/by-sender.ts';
 export { observe, uidOf } from './observe/directly.ts';
 export { probeCluster, probeRegistries } from './observe/probe.ts';
 export { checkAfterWrite, checkKey } from './publish/gate.ts';

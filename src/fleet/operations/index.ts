@@ -24,7 +24,7 @@ export {
 } from './documents/clusters.ts';
 export { contextOf, declaredIn, wantedLabelsOf } from './documents/connection.ts';
 export { connectionSummary } from './documents/connection-summary.ts';
-export { refuseOlderFunction } from './documents/deployed.ts';
+export { askFunction, refuseOlderFunction } from './documents/deployed.ts';
 export { type SentFacts, sendFacts } from './facts/send.ts';
 export { type Fleet, openFleet } from './fleet.ts';
 export { suspendExports } from './gitops/suspend.ts';
@@ -58,7 +58,6 @@ export { manifestText } from './objects/manifest-text.ts';
 export { namespaceObjectsFor } from './objects/objects.ts';
 export { type Suspension, suspendCluster, suspendClusters } from './objects/suspend.ts';
 export { tokenSecretIn } from './objects/token-secret.ts';
-export { refuseOlderReaders } from './publish/digest-keys.ts';
 export { throughGate } from './publish/gate.ts';
 export type { Intent } from './publish/intent.ts';
 export { makeMove } from './publish/make-move.ts';

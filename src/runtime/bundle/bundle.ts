@@ -5,7 +5,7 @@
  * policies always give the same bytes. Signatures cover the channel, which names the digest.
  */
 
-import { EXACT_VERSIONS, type ExactVersion, exactVersion } from '#engine/kubernetes';
+import { EXACT_VERSIONS, type ExactVersion } from '#engine/kubernetes';
 import {
   allPolicies,
   type CompiledPolicies,
@@ -21,13 +21,14 @@ import { type Capability, FIRST_FORMAT } from './capabilities.ts';
 import { digestOf } from './digest.ts';
 import { BundleError } from './errors.ts';
 import { gunzip, gzip } from './gzip.ts';
+import { normalizeBundle } from './older-shapes.ts';
 
 /** The newest format that this version reads. */
 export const BUNDLE_FORMAT = 10;
 
 /**
- * Each feature that a function before its format would refuse or misread. A bundle gets a newer format only when it uses such a feature,
- * so other bundles keep their digests and need no new function.
+ * The features that raise a bundle's format. The number is a part of the digest, so a bundle gets a newer one only when it
+ * uses such a feature, and other bundles keep their digests.
  */
 const FEATURES: readonly (readonly [capability: Capability, isUsed: (compiled: CompiledPolicies) => boolean])[] = [
   ['groups', hasGroups],
@@ -66,10 +67,10 @@ export interface EncodedBundle {
 }
 
 /**
- * The newest version that all readers accept as `compiled.kubernetes`. A bundle for a newer one has this there, and its
- * own version beside `compiled`, where older readers ignore it.
+ * The newest version that the oldest peer accepts as `compiled.kubernetes`. A bundle for a newer one has this there, and its
+ * own version beside `compiled`, where that peer ignores it.
  */
-const COMMON_VERSION: ExactVersion = '1.37';
+const COMMON_VERSION: ExactVersion = '1.38';
 
 /** Encodes a bundle. The same policies give the same bytes on every machine. */
 export async function encodeBundle(bundle: Bundle): Promise<EncodedBundle> {
@@ -103,11 +104,9 @@ export async function decodeBundle(
   }
   const text = decodeUtf8(await gunzip(bytes, maxBytes));
   checkFormat(text);
-  const document = parse(text);
-  const stored = own(document, 'compiled');
-  if (!isObject(stored)) throw new BundleError('corrupt', 'the bundle has no `compiled` object');
-  const kubernetes = own(document, 'kubernetes');
-  const compiled = typeof kubernetes === 'string' ? { ...stored, kubernetes: exactVersion(kubernetes) } : stored;
+  const document = normalizeBundle(parse(text));
+  const compiled = own(document, 'compiled');
+  if (!isObject(compiled)) throw new BundleError('corrupt', 'the bundle has no `compiled` object');
   const source = own(document, 'source');
   return { compiled: compiled as unknown as CompiledPolicies, ...(typeof source === 'string' ? { source } : {}) };
 }

@@ -7,11 +7,10 @@ import type { Read } from '#engine/schema';
 import type { EncodedBundle } from './bundle.ts';
 import { timeAfter } from './cluster.ts';
 import { digestOf } from './digest.ts';
-import { DOCUMENT_FORMAT, parseDocument, readFields, toBytes } from './document.ts';
+import { DOCUMENT_FORMAT, OLDEST_PEER_FORMAT, parseDocument, readFields, toBytes } from './document.ts';
 import { DIGEST, LABELS, NAME, PIN_FIELDS, REVISION, TIME } from './fields.ts';
 import { bundleKey, channelKey, revisionKey } from './keys.ts';
-import { shareOf, unwrapPointer } from './older-formats/channel.ts';
-import { channelFormatOf } from './older-formats/oldest-format.ts';
+import { normalizeChannel } from './older-shapes.ts';
 import { type BundleStore, checkSize } from './store.ts';
 
 /** The values of a channel's `bundleFormat`: the store formats from 4 on that brought a feature of bundles. */
@@ -70,14 +69,15 @@ export type Channel = Read<typeof CHANNEL>;
 /** Largest channel or cluster document in bytes. A channel names each of its clusters once for each routing. */
 export const MAX_DOCUMENT_BYTES = 4 * 1024 * 1024;
 
-/** Encodes a channel in the oldest version that holds it. */
+/** Encodes a channel, with the store format that its readers need. */
 export function encodeChannel(channel: Channel): Uint8Array<ArrayBuffer> {
-  return toBytes(`${JSON.stringify({ channel: channelFormatOf(channel), ...channel })}\n`);
+  const format = Math.max(OLDEST_PEER_FORMAT, channel.bundleFormat ?? 0);
+  return toBytes(`${JSON.stringify({ channel: format, ...channel })}\n`);
 }
 
 /** Decodes a channel. Throws `BundleError`. */
 export function decodeChannel(bytes: Uint8Array): Channel {
-  return readFields(CHANNEL, unwrapPointer(parseDocument(bytes, 'channel', DOCUMENT_FORMAT)), 'channel');
+  return readFields(CHANNEL, normalizeChannel(parseDocument(bytes, 'channel', DOCUMENT_FORMAT)), 'channel');
 }
 
 /** The bundle that a cluster of the channel should run. */
@@ -89,6 +89,13 @@ export function digestFor({ digest, candidate }: Pick<Channel, 'digest' | 'candi
 export function isCanary({ candidate }: Pick<Channel, 'candidate'>, cluster: string): boolean {
   if (!candidate || candidate.shadow) return false;
   return candidate.clusters?.includes(cluster) ?? shareOf(cluster) < (candidate.percent ?? 0);
+}
+
+/** A cluster's number from 0 to 99, for a canary with only a `percent`. The cluster stays in a share that grows. */
+function shareOf(name: string): number {
+  let hash = 0;
+  for (let index = 0; index < name.length; index++) hash = (hash * 31 + name.charCodeAt(index)) % 65_521;
+  return hash % 100;
 }
 
 /** Stores a bundle. A damaged object of the same name is replaced. Rejects with `StoreError`. */

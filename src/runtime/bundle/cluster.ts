@@ -2,13 +2,10 @@
 
 import * as v from 'valibot';
 import type { Read } from '#engine/schema';
-import type { JsonObject } from '#engine/values';
 import { FACTS_SCOPE } from '#runtime/facts';
-import { DOCUMENT_FORMAT, parseDocument, readFields, toBytes } from './document.ts';
+import { DOCUMENT_FORMAT, OLDEST_PEER_FORMAT, parseDocument, readFields, toBytes } from './document.ts';
 import { DIGEST, MINOR_VERSION, NAME, PIN_FIELDS, PUBLIC_KEY, TIME } from './fields.ts';
-import { withNarrowingsApart, withNarrowingsInPlace } from './older-formats/narrowings.ts';
-import { clusterFormatOf } from './older-formats/oldest-format.ts';
-import { withSuspensionsApart, withSuspensionsInPlace } from './older-formats/suspensions.ts';
+import { normalizeCluster } from './older-shapes.ts';
 import { SOURCE_RANGES } from './source-ranges.ts';
 import { POLICY_SUSPENSION } from './suspensions.ts';
 
@@ -105,10 +102,9 @@ export function snapshotSigners({ keys = [], facts }: Pick<Cluster, 'keys' | 'fa
 const REMOVED_CLUSTER = v.object({ removed: v.literal(true), ...REVISION_FIELDS });
 export type RemovedCluster = Read<typeof REMOVED_CLUSTER>;
 
-/** Encodes a cluster's document in the oldest version that holds it. */
+/** Encodes a cluster's document. */
 export function encodeCluster(cluster: Cluster | RemovedCluster): Uint8Array<ArrayBuffer> {
-  const fields = withSuspensionsApart(withNarrowingsApart(cluster as JsonObject));
-  return toBytes(`${JSON.stringify({ cluster: clusterFormatOf(cluster), ...fields })}\n`);
+  return toBytes(`${JSON.stringify({ cluster: OLDEST_PEER_FORMAT, ...cluster })}\n`);
 }
 
 /** Decodes a cluster's document. Throws `BundleError`. */
@@ -116,5 +112,5 @@ export function decodeCluster(bytes: Uint8Array): Cluster | RemovedCluster {
   const { removed, ...fields } = parseDocument(bytes, 'cluster', DOCUMENT_FORMAT);
   return removed === true
     ? readFields(REMOVED_CLUSTER, { removed, ...fields }, 'cluster')
-    : readFields(CLUSTER, withNarrowingsInPlace(withSuspensionsInPlace(fields)), 'cluster');
+    : readFields(CLUSTER, normalizeCluster(fields), 'cluster');
 }

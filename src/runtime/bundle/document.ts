@@ -12,6 +12,12 @@ export function toBytes(text: string): Uint8Array<ArrayBuffer> {
 /** The newest format of the store. `FIRST_FORMAT` in `capabilities.ts` says what each format has added. */
 export const DOCUMENT_FORMAT = 11;
 
+/**
+ * The store format that each peer must read: a function, a sender, a local copy or another command. Channels, clusters
+ * and retired routings state at least this number, so an older peer refuses them, and cannot misread them.
+ */
+export const OLDEST_PEER_FORMAT = 11;
+
 /** Parses a document `{"<kind>": <version>, …}` and returns its other fields. Throws `BundleError`. */
 export function parseDocument(bytes: Uint8Array, kind: string, version: number): JsonObject {
   return fieldsOfDocument(parseObject(bytes, kind), kind, version);

@@ -8,7 +8,7 @@ export {
   statedFormat,
 } from './bundle.ts';
 export { canonicalJson } from './canonical.ts';
-export { FIRST_FORMAT, FIRST_RELEASE } from './capabilities.ts';
+export { FIRST_FORMAT } from './capabilities.ts';
 export {
   BUNDLE_FORMATS,
   type Candidate,
@@ -41,7 +41,15 @@ export {
 } from './cluster.ts';
 export { type Access, CLUSTER_KEY_FILES, CLUSTER_RIGHTS, type ClusterRight, prefixesFor } from './cluster-rights.ts';
 export { digestOf, isDigest } from './digest.ts';
-export { DOCUMENT_FORMAT, fieldsOfDocument, parseDocument, parseObject, readFields, toBytes } from './document.ts';
+export {
+  DOCUMENT_FORMAT,
+  fieldsOfDocument,
+  OLDEST_PEER_FORMAT,
+  parseDocument,
+  parseObject,
+  readFields,
+  toBytes,
+} from './document.ts';
 export { fromBase64, fromPem, toPem } from './encoding.ts';
 export { BundleError, type BundleErrorCode, StoreError, type StoreErrorCode } from './errors.ts';
 export { isName, MINOR_VERSION, NAME } from './fields.ts';
@@ -67,7 +75,6 @@ export {
   violationsKey,
   waitKey,
 } from './keys.ts';
-export { channelFormatOf, clusterFormatOf } from './older-formats/oldest-format.ts';
 export { type Pin, pinFor, publishedPin, type Served, servedFor, urlRoutingOf } from './pins.ts';
 export { type PatchRecord, patchIdentity, type RequestRecord, type Violation, violationIdentity } from './records.ts';
 export { decodeRetired, encodeRetired, LOST_ROUTINGS } from './retired.ts';

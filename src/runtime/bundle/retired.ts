@@ -5,9 +5,8 @@
 
 import * as v from 'valibot';
 import type { Read } from '#engine/schema';
-import { FIRST_FORMAT } from './capabilities.ts';
 import { CLUSTER_ROUTING } from './cluster.ts';
-import { DOCUMENT_FORMAT, parseDocument, readFields, toBytes } from './document.ts';
+import { DOCUMENT_FORMAT, OLDEST_PEER_FORMAT, parseDocument, readFields, toBytes } from './document.ts';
 
 const RETIRED = v.strictObject({ pin: v.exactOptional(CLUSTER_ROUTING) });
 export type Retired = Read<typeof RETIRED>;
@@ -16,8 +15,7 @@ export type Retired = Read<typeof RETIRED>;
 export const LOST_ROUTINGS = 'lost';
 
 export function encodeRetired(retired: Retired): Uint8Array<ArrayBuffer> {
-  const format = retired.pin?.facts?.narrowing ? FIRST_FORMAT.narrowing : FIRST_FORMAT.retiredRoutings;
-  return toBytes(`${JSON.stringify({ retired: format, ...retired })}\n`);
+  return toBytes(`${JSON.stringify({ retired: OLDEST_PEER_FORMAT, ...retired })}\n`);
 }
 
 /** Decodes and validates a `retired` document. Throws `BundleError`. */

@@ -11,8 +11,6 @@ const COPY_NOTICE = v.object({
   since: SENDER_TIME,
   /** The uid of `kube-system` in the other cluster. */
   uid: UID,
-  /** Its sender is older than format 6, and so stores its snapshots all the same. */
-  replacesFacts: v.exactOptional(v.literal(true)),
 });
 export type CopyNotice = Read<typeof COPY_NOTICE>;
 

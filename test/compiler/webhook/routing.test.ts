@@ -52,14 +52,14 @@ it("webhooks skip postern's own objects", () => {
 
 it('the order is not kept if one of the revisions runs against it', () => {
   const writing = (name, failurePolicy) => patching(name, add('/data/pool', "'a'"), where({ failurePolicy }));
-  const revisions = [[writing('a', 'Fail')], [writing('a', 'Fail'), writing('b', 'Ignore'), writing('c', 'Fail')]];
-  const keepsOrder = (options) =>
-    planRouting(
-      revisions.map((manifests) => compile(manifests)),
-      { mutateFirst: true, failClosed: true, ...options },
-    ).routing.keepsOrder;
+  // The names of ranges that tell such long names apart do not fit into the name of a webhook.
+  const keepsOrder = (prefix) => {
+    const [a, b, c] = ['Fail', 'Ignore', 'Fail'].map((mode, index) => writing(`${prefix}${index}`, mode));
+    const revisions = [[a], [a, b, c]].map((manifests) => compile(manifests));
+    return planRouting(revisions, { mutateFirst: true, failClosed: true }).routing.keepsOrder;
+  };
 
-  expect([keepsOrder({}), keepsOrder({ lacksNameRanges: true })]).toEqual([true, undefined]);
+  expect([keepsOrder('p'), keepsOrder('p'.repeat(240))]).toEqual([true, undefined]);
 });
 
 const inVersion = (version) =>

@@ -292,9 +292,7 @@ it('the policy of a facts sender allows exactly what a sender does', async () =>
       .flatMap((action) => [Resource].flat().map((one) => `${action} ${keyOf(one)}`)),
   );
   const patterns = [...used].map((one) => one.replace(/ (channels|bundles)\/.*/, ' $1/*'));
-  // The sender of 0.3.0 writes this object before its first audit.
-  const older = ['Get', 'Put'].map((verb) => `s3:${verb}Object bundles/conditional-writes`);
-  expect(new Set([...patterns, ...older])).toEqual(new Set(allowed));
+  expect(new Set(patterns)).toEqual(new Set(allowed));
 });
 
 describe('Cloudflare', () => {

@@ -162,8 +162,8 @@ describe('the format of a bundle', () => {
 it.each([
   { kubernetes: '1.36', stored: { compiled: '1.36' } },
   { kubernetes: '1.37', stored: { compiled: '1.37' } },
-  { kubernetes: '1.38', stored: { compiled: '1.37', beside: '1.38' } },
-])('a bundle for $kubernetes names no version that an older function refuses', async ({ kubernetes, stored }) => {
+  { kubernetes: '1.38', stored: { compiled: '1.38' } },
+])('a bundle for $kubernetes names no version that the oldest peer refuses', async ({ kubernetes, stored }) => {
   const { bytes, digest } = await encodeBundle({ compiled: { ...compiled, kubernetes } });
   const document = JSON.parse(gunzipSync(bytes).toString());
 

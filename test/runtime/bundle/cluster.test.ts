@@ -7,14 +7,13 @@ const other = `sha256-${'b'.repeat(64)}`;
 
 describe('decodeCluster', () => {
   it.each([
-    [{}, 1],
-    [{ routings: [] }, 2],
-    [{ keys: [`ed25519:${'A'.repeat(43)}`] }, 5],
-    [{ routings: [], keys: [`ed25519:${'A'.repeat(43)}`, `ed25519:${'B'.repeat(43)}`] }, 5],
-  ])('a document with %j has format %i', (fields, format) => {
+    {},
+    { routings: [], keys: [`ed25519:${'A'.repeat(43)}`, `ed25519:${'B'.repeat(43)}`] },
+    { suspensions: [], connection: { excludedNamespaces: ['team-*'] } },
+  ])('a document with %j is stored as it is, with a format that older peers refuse', (fields) => {
     const cluster = { channel: 'a', tokens: [digest], ...fields };
     const bytes = encodeCluster(cluster);
-    expect(JSON.parse(new TextDecoder().decode(bytes)).cluster).toBe(format);
+    expect(JSON.parse(new TextDecoder().decode(bytes))).toEqual({ cluster: 11, ...cluster });
     expect(decodeCluster(bytes)).toEqual(cluster);
   });
 

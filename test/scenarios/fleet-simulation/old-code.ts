@@ -1,18 +1,16 @@
-/** The code of earlier releases, from Git, for use in this process. */
+/** The code of the last release, from Git, for use in this process. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { build } from 'esbuild';
 import { missing } from '../../support/missing.ts';
-import { commitOf, LAST_RELEASE } from '../../support/releases.ts';
+import { LAST_RELEASE } from '../../support/releases.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-const READER = "export * from '#runtime/bundle';";
-const FUNCTION = "export { createApp, createDecider } from '#runtime/serve';";
+const EXPORTS = "export * from '#runtime/bundle'; export { createApp, createDecider } from '#runtime/serve';";
 
 /** What the module `contents` exports with the sources of a release. `undefined` in a clone without history. */
-async function exportsAt(version: string, contents: string) {
-  const commit = commitOf(version);
+async function exportsAt(commit: string, contents: string) {
   if (spawnSync('git', ['cat-file', '-e', commit]).status !== 0)
     return missing(`the commit ${commit}: fetch the whole history`);
 
@@ -31,11 +29,7 @@ async function exportsAt(version: string, contents: string) {
   return new Function(`${outputFiles[0].text}; return release`)();
 }
 
-/** By version. Each has the readers of the store, and the last release also has the function. */
-export const OLD_CODE = {
-  '0.6.0': await exportsAt('0.6.0', READER),
-  '0.7.0': await exportsAt('0.7.0', READER),
-  [LAST_RELEASE.version]: await exportsAt(LAST_RELEASE.version, READER + FUNCTION),
-};
+/** Its readers of the store, and its function. */
+export const OLD_CODE = await exportsAt(LAST_RELEASE.commit, EXPORTS);
 
-export const hasOldCode = Object.values(OLD_CODE).every(Boolean);
+export const hasOldCode = Boolean(OLD_CODE);

@@ -1,75 +1,77 @@
 /**
- * The senders and local copies of earlier releases, with those releases' own code for reading the store. Each cluster has
- * those of 0.7.0. No bundle is too new for them, so where senders report, the cluster `one` is at times on 0.6.0.
- * The last release must always be able to read all of it.
+ * The senders and local copies in the clusters. They read the store with the code of the last release.
+ *
+ * No bundle is too new for that release. To test holding channels all the same, the cluster `one` at times pretends that
+ * it reads no bundle after `OLDER_FORMAT`.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { bundleKey, channelKey, clusterKey, probeKey } from '#runtime/bundle';
 import { putDocument } from '../../support/fixtures/served.ts';
-import { LAST_RELEASE } from '../../support/releases.ts';
 import { NAMES } from './commits.ts';
 import { OLD_CODE } from './old-code.ts';
+
+const OLDER_FORMAT = 7;
 
 /** `random` is not that of the run. With `hidesFormat`, reports do not show that a reader is old. */
 export function createReaders(site, random, count, hidesFormat) {
   const { store } = site;
-  const releases = { one: '0.7.0', two: '0.7.0' };
-  const decodedBundles = new Set();
+  const bundleFormats = new Map();
+  let isOneOlder = false;
   let isSilent = false;
 
-  /** What a Pod reads after a restart. */
-  async function readAll(name, release) {
-    const { decodeCluster, decodeChannel, decodeBundle, pinFor } = OLD_CODE[release];
+  /** Reads what a Pod reads after a restart. Returns the newest bundle format among that. */
+  async function readAll(name) {
+    const { bundleFormatOf, decodeCluster, decodeChannel, decodeBundle, pinFor } = OLD_CODE;
     const { bytes } = await store.get(clusterKey(name));
-    if (!bytes) return;
+    if (!bytes) return 0;
 
     const cluster = decodeCluster(bytes);
     const channel = decodeChannel((await store.get(channelKey(cluster.channel))).bytes);
     if (channel.bundleFormat === 8) count('format raised');
 
-    for (const { routing } of cluster.routings) {
-      const { digest } = pinFor(channel, name, cluster, routing);
-      if (!decodedBundles.has(release + digest)) await decodeBundle((await store.get(bundleKey(digest))).bytes, digest);
-      decodedBundles.add(release + digest);
+    const digests = cluster.routings.map(({ routing }) => pinFor(channel, name, cluster, routing).digest);
+    for (const digest of digests) {
+      if (bundleFormats.has(digest)) continue;
+      const { compiled } = await decodeBundle((await store.get(bundleKey(digest))).bytes, digest);
+      bundleFormats.set(digest, bundleFormatOf(compiled));
     }
+    return Math.max(channel.bundleFormat ?? 0, ...digests.map((digest) => bundleFormats.get(digest)));
   }
 
   return {
     async check() {
-      for (const name of NAMES)
-        for (const release of [releases[name], LAST_RELEASE.version])
-          await readAll(name, release).catch((cause) => {
-            throw new Error(`${release} in ${name} cannot read what it needs: ${cause.message}`, { cause });
-          });
+      for (const name of NAMES) {
+        const format = await readAll(name).catch((cause) => {
+          throw new Error(`the last release in ${name} cannot read what it needs: ${cause.message}`, { cause });
+        });
+        if (name === 'one' && isOneOlder && format > OLDER_FORMAT)
+          throw new Error(`the older reader in one cannot read format ${format}`);
+      }
     },
 
-    /** Makes the last report that of the cluster's release. */
+    /** Makes the last report that of an older reader, if the cluster has one. */
     async editReport(name) {
       const { bytes } = await store.get(probeKey(name));
-      if (!bytes || releases[name] !== '0.6.0' || hidesFormat) return;
+      if (!bytes || name !== 'one' || !isOneOlder || hidesFormat) return;
 
       const report = JSON.parse(gunzipSync(bytes));
-      report.sender.format = OLD_CODE['0.6.0'].DOCUMENT_FORMAT;
+      report.sender.format = OLDER_FORMAT;
       if (isSilent) report.sender.time = '2026-01-01T00:00:00Z';
       await putDocument(store, probeKey(name), new Uint8Array(gzipSync(JSON.stringify(report))));
     },
 
     /** Whether a bundle can be too new for one of them. */
-    hasOldest: () => releases.one === '0.6.0',
+    hasOldest: () => isOneOlder,
 
     upgrade() {
-      releases.one = '0.7.0';
+      isOneOlder = false;
     },
 
     /** Between commands. As the manual says, a team goes back only while the store has nothing newer. Returns what it did. */
     async changeByChance() {
-      const canGoBack = await readAll('one', '0.6.0').then(
-        () => true,
-        () => false,
-      );
-      releases.one = canGoBack && random.chance(0.75) ? '0.6.0' : '0.7.0';
+      isOneOlder = (await readAll('one')) <= OLDER_FORMAT && random.chance(0.75);
       isSilent = random.chance(0.5);
-      return `one runs ${releases.one}${isSilent ? ', and is silent if that is old' : ''}`;
+      return `one has ${isOneOlder ? 'an older' : 'a current'} reader${isSilent ? ', and is silent if that is old' : ''}`;
     },
   };
 }

@@ -123,7 +123,7 @@ planted([
     seed,
   ],
   ['a roll-up forgets its files', miswriting('/rollups/', withoutFiles), /^.*a reader counts/, seed],
-  ['a format is raised for an older reader', { hidesFormat: true }, /^.*0\.6\.0 in one cannot read/, seed + 1],
+  ['a format is raised for an older reader', { hidesFormat: true }, /^.*older reader in one cannot read/, seed + 1],
 ])('it notices if %s', { timeout: 600_000 }, async (_, broken, fault, firstSeed) => {
   await expect(simulate({ steps: 30_000, seed: firstSeed, broken })).rejects.toThrow(fault);
 });

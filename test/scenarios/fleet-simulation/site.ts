@@ -7,7 +7,6 @@ import * as thisTree from '#runtime/serve';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { fakeCluster, NO_ACCESS } from '../../fleet/operations/fake-cluster.ts';
 import { STORED } from '../../fleet/operations/model-steps.ts';
-import { LAST_RELEASE } from '../../support/releases.ts';
 import { NAMES } from './commits.ts';
 import { OLD_CODE } from './old-code.ts';
 
@@ -23,7 +22,7 @@ export function createSite(scheduler, random, skewMs, broken) {
   // Each run begins in the middle of an upgrade.
   const isLastRelease = [true, false];
   const start = (index) => {
-    const { createApp, createDecider } = isLastRelease[index] ? OLD_CODE[LAST_RELEASE.version] : thisTree;
+    const { createApp, createDecider } = isLastRelease[index] ? OLD_CODE : thisTree;
     const now = () => scheduler.time + index * skewMs;
     return createApp({
       store: { ...store, ...broken.functionStore?.(store) },

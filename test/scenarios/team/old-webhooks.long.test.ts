@@ -1,10 +1,7 @@
 /** Webhooks, instances and functions that are older than the store: after a restore, or between two steps of a change. */
 import { describe, expect, it, vi } from 'vitest';
-import { syncFleet } from '#fleet/operations';
-import { readChannel } from '#runtime/bundle';
-import { createWorld } from '../../fleet/operations/world.ts';
-import { build, inEnv, NOT_BAD, namespace, policy } from '../../support/fixtures/manifests.ts';
-import { declare, MAPS, only, SECRETS, startTeamBeforeEach, status, VALIDATING, verdict, world } from './team.ts';
+import { inEnv, NOT_BAD, namespace, policy } from '../../support/fixtures/manifests.ts';
+import { declare, MAPS, SECRETS, startTeamBeforeEach, status, VALIDATING, verdict, world } from './team.ts';
 
 startTeamBeforeEach();
 
@@ -140,25 +137,4 @@ describe('old webhooks', () => {
     }
     expect(get).not.toHaveBeenCalled();
   });
-});
-
-it('a function of format 2 gets syncs and rollbacks in its format, and nothing that needs format 3', async () => {
-  const old = await createWorld({ prod: { labels: { env: 'prod' } } });
-  const { fetch } = old.app;
-  old.app = {
-    fetch: (request) => (request.url.endsWith('/formats') ? Response.json({ documents: 2 }) : fetch(request)),
-  };
-  for (const more of [[], [SECRETS]])
-    await syncFleet(old.fleet({ isDeployed: true }), await build([only('env=prod'), more].flat()));
-  await old.move({ kind: 'rollback' });
-  expect([await old.verdict('prod', 'ConfigMap', 'bad'), await old.verdict('prod', 'Secret', 'bad')]).toEqual([
-    'denied',
-    'admitted',
-  ]);
-  expect((await old.sync([only('env=prod'), SECRETS])).withheld).toContain('secrets');
-  for (const prod of [{ labels: { env: 'dev' } }, { labels: { env: 'prod' }, prefilter: true }]) {
-    old.project.clusters = { prod };
-    await expect(old.sync([MAPS])).rejects.toThrow('deploy first');
-  }
-  expect(JSON.stringify(await readChannel(old.store, 'stable'))).not.toMatch(/labels|rollbacks|withdrawn/);
 });

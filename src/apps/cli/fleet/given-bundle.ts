@@ -4,9 +4,9 @@ import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { plural } from '#engine/values';
-import { type Fleet, refuseOlderFunction } from '#fleet/operations';
+import type { Fleet } from '#fleet/operations';
 import { PROJECT_FILE, type Project } from '#fleet/project';
-import { bundleFormatOf, type EncodedBundle } from '#runtime/bundle';
+import type { EncodedBundle } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 import { isBundleFile, openPublishableFile } from '../bundle-file.ts';
 
@@ -14,7 +14,7 @@ const COMPILER_FLAGS = ['kubernetes', 'exclude'] as const;
 
 /**
  * Returns the bundle that the command line names, with its bytes unchanged, or `undefined` if it names only sources.
- * Throws `InputError` for a damaged file, a format that the function cannot read, and flags of the compiler.
+ * Throws `InputError` for a damaged file, and for flags of the compiler.
  */
 export async function readGivenBundle(
   fleet: Fleet,
@@ -31,7 +31,6 @@ export async function readGivenBundle(
 
   const { bundle, bytes, digest } = await openPublishableFile(path);
   const { compiled } = bundle;
-  await refuseOlderFunction(fleet, bundleFormatOf(compiled));
 
   const policies = compiled.validating.length + compiled.mutating.length;
   say(`${plural(policies, 'policy')} loaded; no tests ran, because a bundle has none\n`);

@@ -3,7 +3,7 @@
 import { join, relative } from 'node:path';
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { openFleet, refuseOlderReaders } from '#fleet/operations';
+import { askFunction, openFleet, refuseOlderFunction } from '#fleet/operations';
 import { isAddable, isLeakedKey, type Project } from '#fleet/project';
 import { changeTrustedKeys, writeSigningKey } from '#fleet/scaffold';
 import { isDigestKey } from '#runtime/bundle';
@@ -15,11 +15,7 @@ import { changedFiles, GUIDES, newListLines } from './steps.ts';
 const OFFLINE_STEP = `keep the new key offline, and follow ${GUIDES.kms} from step 7. If it is to replace a key file, follow ${GUIDES.rotation} from step 2`;
 
 /** Trusts the key that is `given`, or else a new one. Throws `InputError`. */
-export async function addKey(
-  args: Arguments<'project' | 'deployed'>,
-  given: string | undefined,
-  io: Io,
-): Promise<ExitCode> {
+export async function addKey(args: Arguments<'project'>, given: string | undefined, io: Io): Promise<ExitCode> {
   const project = await readChosenProject(args);
   if (project.publicKeys.length === 0)
     throw new InputError('postern.yaml has no `publicKeys`; `postern init` makes a project with keys');
@@ -28,10 +24,9 @@ export async function addKey(
   if (isLeakedKey(project, publicKey))
     throw new InputError(`${publicKey} is one of \`leakedKeys\` in postern.yaml: make a new key instead`);
 
-  if (isDigestKey(publicKey)) {
-    const fleet = await openFleet(project, io, { anyKey: true, isDeployed: args.given('deployed') });
-    await refuseOlderReaders(fleet, publicKey);
-  }
+  // A function that is too old would not start with such a key in its settings.
+  if (isDigestKey(publicKey))
+    refuseOlderFunction(project, await askFunction(await openFleet(project, io, { anyKey: true })));
 
   // A new key file beside a key in a service is most likely the one for that service's outages.
   const isOfflineKey = given === undefined && project.publicKeys.some(isDigestKey);

@@ -24,13 +24,13 @@ interface Slice {
 }
 
 /**
- * Sorts the entries, and splits one into ranges of names where it must. Without `maySplit`, or if the names of the
- * ranges get too long, some policies can stay out of order.
+ * Sorts the entries, and splits one into ranges of names where it must. If the names of the ranges get too long, it
+ * begins again without `maySplit`, and some policies can stay out of order.
  */
 export function sortEntries(
   plans: readonly EntryPlan[],
   exceptions: readonly CompiledException[],
-  maySplit: boolean,
+  maySplit = true,
 ): readonly EntryPlan[] {
   if (plans.length < 2) return plans;
 

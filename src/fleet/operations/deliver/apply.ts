@@ -10,9 +10,7 @@
 
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import { isParamWatch, mayDenyFirstConfiguration } from '#compiler/native';
-import { hasRange } from '#engine/webhook';
-import { PROBE_FORMAT } from '#runtime/admission';
-import { type Cluster, FIRST_FORMAT } from '#runtime/bundle';
+import type { Cluster } from '#runtime/bundle';
 import { changeLines } from '../diff/diff.ts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
 import { isExpired } from '../documents/channels.ts';
@@ -20,7 +18,7 @@ import type { Fleet } from '../fleet.ts';
 import { configurationAsJson, installedIn, isVacated, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, joinReferences, refuseForeign } from '../objects/objects.ts';
 import { retryWhileDenied } from '../objects/suspend.ts';
-import { awaitServing, type ProbeFailure, type ProbeResult, probeCluster, SETTLE_MS } from '../observe/probe.ts';
+import { awaitServing, type ProbeFailure, probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { explainProbeFailure } from '../observe/probe-cause.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -204,12 +202,6 @@ function nativeReferences({ nativeCopies }: Plan): readonly ObjectReference[] {
   return nativeCopies.objects.map(referenceOf).filter((reference) => !isParamWatch(reference));
 }
 
-const OLDER_SERVER: ProbeResult = {
-  kind: 'failed',
-  reason:
-    'the server in the cluster is older than 0.8.0, and would run some mutations twice with `mutateFirst`: sync again once the Pods of this release run',
-};
-
 /**
  * Proves that the API server reaches the function with the new address, token and routing, before any real request
  * depends on them.
@@ -224,15 +216,7 @@ const preflight: Verify = async (fleet, { connection, address, served }) => {
   await client.apply(apply);
   if (connection.sourceRanges) await fleet.sleep(SETTLE_MS);
 
-  const { entries } = await fleet.archive.routing(served.routing);
-  const serverNeedsNameRanges = connection.service !== undefined && entries.some(({ name }) => hasRange(name));
-  const probe = async (): Promise<ProbeResult> => {
-    const probed = await probeCluster(client, 'preflight', serverNeedsNameRanges ? PROBE_FORMAT : undefined);
-    const isOlder = probed.kind === 'answered' && (probed.report.format ?? 0) < FIRST_FORMAT.nameRanges;
-    return serverNeedsNameRanges && isOlder ? OLDER_SERVER : probed;
-  };
-
-  const failure = await awaitServing(fleet, probe, served);
+  const failure = await awaitServing(fleet, () => probeCluster(client, 'preflight'), served);
   await client.delete([PREFLIGHT_REFERENCE]);
   return failure;
 };

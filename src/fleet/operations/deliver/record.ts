@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Cluster, canonicalJson, clusterKey } from '#runtime/bundle';
 import { changeCluster } from '../documents/clusters.ts';
-import { type ClusterRecord, connectionOf, storedConnection } from '../documents/connection.ts';
+import { type ClusterRecord, connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
 import { without } from '../without.ts';
@@ -15,7 +15,7 @@ import { without } from '../without.ts';
 export function updateRecord(fleet: Fleet, name: string, cluster: Cluster, changes: ClusterRecord): Promise<Cluster> {
   const connection = connectionOf(name, cluster);
   const next = { ...connection, record: { ...connection.record, ...changes } };
-  return saveCluster(fleet, name, cluster, { ...cluster, connection: storedConnection(next) });
+  return saveCluster(fleet, name, cluster, { ...cluster, connection: next });
 }
 
 /** Whether the store has this content already, with the signature of today's key. */
@@ -52,5 +52,5 @@ export async function endRotation(
 export async function keepNewestToken({ store }: Fleet, name: string, cluster: Cluster): Promise<void> {
   const tokens = cluster.tokens.slice(-1);
   const { isRotating: _, ...connection } = connectionOf(name, cluster);
-  await changeCluster(store, name, cluster, { ...cluster, tokens, connection: storedConnection(connection) });
+  await changeCluster(store, name, cluster, { ...cluster, tokens, connection });
 }

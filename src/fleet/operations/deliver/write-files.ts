@@ -8,7 +8,7 @@ import { tokenVariable } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { changeLines } from '../diff/diff.ts';
 import { exportedPath, type FileChange, fileChanges, keptWebhooks } from '../diff/files.ts';
-import { connectionOf, senderKeyOf, storedConnection } from '../documents/connection.ts';
+import { connectionOf, senderKeyOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { listChangedObjects } from '../gitops/changed-objects.ts';
 import { type Exported, formatExportedYaml, NATIVE, secretsPath, WEBHOOKS } from '../gitops/folder.ts';
@@ -142,7 +142,7 @@ function stillNeededNative(plan: Plan, { native }: Exported): readonly JsonObjec
 function noteWritten(fleet: Fleet, name: string, cluster: Cluster): Promise<Cluster> {
   const connection = connectionOf(name, cluster);
   const next = { ...connection, record: without(connection.record, 'unwritten') };
-  return saveCluster(fleet, name, cluster, { ...cluster, connection: storedConnection(next) });
+  return saveCluster(fleet, name, cluster, { ...cluster, connection: next });
 }
 
 /**

@@ -2,8 +2,8 @@
  * The field `connection` of a cluster's document: how the cluster is connected, and what was done there.
  *
  * The function uses none of the fields in this file, but commands and senders of other releases do. So a new field must
- * be optional, and an existing one must keep its name and meaning. The names `narrowings` and `suspensions` are taken
- * (`runtime/bundle/older-formats`).
+ * be optional, and an existing one must keep its name and meaning. The names `narrowings`, `suspensions` and
+ * `excludedPatterns` are taken (`runtime/bundle/older-shapes.ts`).
  */
 
 import { relative, resolve } from 'node:path';
@@ -109,16 +109,11 @@ export type ClusterRecord = Read<typeof RECORD>;
 
 const CONNECTION = v.object({
   ...CONNECTION_FIELDS,
-  /**
-   * All of `excludedNamespaces`, if that has patterns. A sender of store format 3 stops at a pattern in that field, but
-   * ignores this one. See `storedConnection`.
-   */
-  excludedPatterns: CONNECTION_FIELDS.excludedNamespaces,
   /** A rotation has made a new token, and has not ended the old one. */
   isRotating: v.exactOptional(v.boolean()),
   record: v.optional(RECORD, {}),
 });
-type StoredFields = Omit<Read<typeof CONNECTION>, 'excludedPatterns'>;
+type StoredFields = Read<typeof CONNECTION>;
 export type Connection = StoredFields & Required<Pick<StoredFields, 'context' | 'provider' | 'facts'>>;
 
 /**
@@ -136,24 +131,7 @@ const connections = memoFor<Connection>();
 function readConnection(name: string, stored: object): Connection {
   const read = readBy(CONNECTION, stored);
   if ('faults' in read) throw new InputError(`in the connection of \`${name}\`, ${read.faults[0]?.message}`);
-  const { excludedPatterns, ...fields } = read.value;
-  return {
-    context: name,
-    provider: 'self-managed',
-    facts: 'live',
-    ...fields,
-    ...(excludedPatterns && { excludedNamespaces: excludedPatterns }),
-  };
-}
-
-/**
- * Converts a connection into the field `connection` of a cluster's document; the inverse of `connectionOf`. If
- * `excludedNamespaces` has patterns, only its plain names stay there, and the whole list goes into `excludedPatterns`.
- */
-export function storedConnection(connection: Connection): NonNullable<Cluster['connection']> {
-  const { excludedNamespaces: all = [] } = connection;
-  const names = all.filter((namespace) => !namespace.includes('*'));
-  return names.length === all.length ? connection : { ...connection, excludedNamespaces: names, excludedPatterns: all };
+  return { context: name, provider: 'self-managed', facts: 'live', ...read.value };
 }
 
 /** The label of a namespace that names its owner, unless postern.yaml has `ownerLabel`. */

@@ -17,6 +17,7 @@ import { leakProblem, readClustersWithLeaked } from '../documents/leaked-cluster
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { findOriginals, type OriginalSource } from '../objects/originals.ts';
+import { olderPodsProblem } from '../pods/older-peers.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { suspensionLines } from '../rollout/suspensions.ts';
 import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
@@ -171,6 +172,7 @@ async function clusterChecks(
   const { unmet = [] } = health;
   const { attestors = [] } = (await unlessLost(fleet.archive.policies(digestFor(channel, name)))) ?? {};
   const roots = rootChecks(attestors, fleet.now());
+  const olderPods = olderPodsProblem(connectionOf(name, cluster), state.observed, fleet.now());
 
   // The line `probe` shows the worst unmet condition. Each further one gets a line of its own.
   const conditions: readonly HealthCheck[] = [
@@ -179,6 +181,7 @@ async function clusterChecks(
     ...(copy && unmet.length === 0 ? [['copy', async () => copyReminder(name, copy.uid)] as const] : []),
     ...suspensionLines([[name, cluster]], fleet.now()).map((text) => warningCheck('suspension', text)),
     ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', formatShortWarning(warning))),
+    ...(olderPods ? [warningCheck('version', olderPods)] : []),
     ...snapshotChecks(state.observed),
     ...(await missingParams(fleet, state, client)).map((text) => warningCheck('param', text)),
     ...(await orderChecks(fleet, state, client)),

@@ -9,8 +9,7 @@ import type { Observation } from '../observe/observation.ts';
 import { probeRegistries } from '../observe/probe.ts';
 import { CheckSkipped, type HealthCheck, rejectedCheck } from './checks.ts';
 
-/** A function before 0.11.0 says only `logged in`, whether it has read or not. Its check keeps its result. */
-const PASSING_MESSAGES = [...Object.values(PROVEN_READS), 'logged in'];
+const PASSING_MESSAGES: readonly string[] = Object.values(PROVEN_READS);
 
 /**
  * One check for each registry. Only the function has the credentials, so a probe asks it through the cluster's

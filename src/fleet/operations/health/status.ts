@@ -21,6 +21,7 @@ import { readClustersWithLeaked } from '../documents/leaked-clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isExportSuspended } from '../gitops/suspend.ts';
 import { deliveryFor, mayHaveHandWritten, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
+import { olderPodsProblem } from '../pods/older-peers.ts';
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
@@ -70,6 +71,8 @@ export interface ClusterStatus extends Health {
   readonly running?: RunningCluster | undefined;
   /** A sentence for each binding that finds no param. Absent if there is none. */
   readonly missingParams?: readonly string[];
+  /** Which of postern's Pods in it are too old for this command, with the fix. */
+  readonly olderPods?: string;
   /** The policies that are suspended in it now. Absent if there is none. */
   readonly suspensions?: readonly PolicySuspension[];
   /** The `reason` of a cluster that is failing. */
@@ -125,7 +128,10 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     clusters,
     exceptions: await endingExceptions(fleet, readable),
     fix,
-    warnings: await reserveWarnings(store),
+    warnings: [
+      ...(await reserveWarnings(store)),
+      ...clusters.flatMap(({ name, olderPods }) => (olderPods ? `${name}: ${olderPods}` : [])),
+    ],
     ...(instance.kind === 'failed' ? { function: instance.failure } : {}),
     healthy: hasNoFailure && !isUndecided,
     ...(isUndecided && { undecided: true }),
@@ -210,6 +216,8 @@ async function examineCluster(
     ...(mayHaveHandWritten(project, name, cluster) && { mayBeHandWritten: true as const }),
   } as const;
   const missing = 'problem' in state ? [] : await missingParams(fleet, state, client);
+  const olderPods =
+    'problem' in state ? undefined : olderPodsProblem(connectionOf(name, cluster), state.observed, fleet.now());
   const suspensions = cluster.suspensions?.filter((suspension) => isInEffect(suspension, fleet.now())) ?? [];
   const status = {
     name,
@@ -223,6 +231,7 @@ async function examineCluster(
     connection: connectionSummary(name, cluster),
     running,
     ...(missing.length > 0 && { missingParams: missing }),
+    ...(olderPods && { olderPods }),
     ...(suspensions.length > 0 && { suspensions }),
     ...health,
     ...(probes && unanswered(fleet, name, cluster, health)),

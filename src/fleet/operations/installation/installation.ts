@@ -12,7 +12,7 @@ import { priorityObjects } from '../facts/priority.ts';
 import { liveRights } from '../facts/rights.ts';
 import { marked } from '../objects/objects.ts';
 import type { CopyReserve } from '../pods/copy-reserve.ts';
-import { COPY_NAME, localCopyManifests } from '../pods/local-copy.ts';
+import { localCopyManifests } from '../pods/local-copy.ts';
 import { priorityQuota } from '../pods/pod-template.ts';
 import { senderAccount, senderKey, senderManifests } from '../pods/sender.ts';
 
@@ -43,21 +43,13 @@ export interface Installation {
   /** The views that the sender must be able to audit, if it audits. */
   readonly audited: readonly CompiledPolicies[] | undefined;
   readonly reports: ReportAccess | undefined;
-  /**
-   * Whether the account that reads facts gets its own level in API Priority and Fairness. If the command lacks the
-   * rights for that, guards.ts warns, but only for a cluster with facts.
-   */
+  /** Whether the account that reads facts gets its own level in API Priority and Fairness. */
   readonly hasPriority: boolean;
   /** The cluster's minor version. */
   readonly kubernetes: string;
   /** Whether the cluster gets a local copy, or keeps one that its webhooks may still call. */
   readonly hasCopy: boolean;
   readonly reserve?: CopyReserve | undefined;
-  /**
-   * The command's role, from an older release, does not allow the Pods' ResourceQuota or the local copy's
-   * NetworkPolicy. Both are then left out, and the Pods get no default priority class.
-   */
-  readonly lacksPodRights?: boolean | undefined;
 }
 
 /**
@@ -90,8 +82,7 @@ function unmarkedObjects(installation: Installation, scope: FactsScope): readonl
   const probes = settings.sender === true && canDeploySender(project, hasKeys);
   const priority = (reader: string): readonly JsonObject[] => (hasPriority ? priorityObjects(reader) : []);
 
-  // Without its quota, GKE would refuse a Pod with the default priority class.
-  const pod = installation.lacksPodRights ? { priorityClassName: '', ...settings.pod } : settings.pod;
+  const { pod } = settings;
   const sender = (): readonly JsonObject[] => [
     ...senderManifests({
       project,
@@ -116,13 +107,7 @@ function unmarkedObjects(installation: Installation, scope: FactsScope): readonl
     ...(source === 'live' ? [...liveRights(scope), ...priority(FACTS_ACCOUNT.name)] : []),
     ...(workloads.length > 0 ? priorityQuota(pod) : []),
     ...workloads,
-  ].filter((object) => !(installation.lacksPodRights && needsPodRights(object)));
-}
-
-/** Whether an object is one that the roles of 0.4.0 and before do not allow. */
-export function needsPodRights(object: JsonObject): boolean {
-  const { kind, name } = referenceOf(object);
-  return kind === 'ResourceQuota' || (kind === 'NetworkPolicy' && name === COPY_NAME);
+  ];
 }
 
 /** The Secret with the sender's key, unless only the cluster has that key. */

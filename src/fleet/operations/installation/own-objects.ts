@@ -30,7 +30,6 @@ const EVERYTHING: Omit<Required<Installation>, 'source' | 'credentials'> = {
   reports: 'write',
   hasPriority: true,
   hasCopy: true,
-  lacksPodRights: false,
   certificate: undefined,
   reserve: undefined,
   kubernetes: DEFAULT_VERSION,

@@ -4,10 +4,9 @@ import pMap from 'p-map';
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { KEY_CHANGE_GUIDE } from '#fleet/project';
-import { type BundleStore, FOLDERS, isDigestKey, StoreError } from '#runtime/bundle';
+import { type BundleStore, FOLDERS, StoreError } from '#runtime/bundle';
 import { readClusters } from '../documents/clusters.ts';
 import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
-import { refuseOlderReaders } from '../publish/digest-keys.ts';
 import { throughGate } from '../publish/gate.ts';
 import { readSignedDocuments } from './documents.ts';
 import { functionReader, type KeyReader, podReaders } from './readers.ts';
@@ -72,8 +71,6 @@ async function requireTrust(fleet: Fleet, key: string): Promise<readonly KeyRead
   const stop = (reason: string): InputError =>
     new InputError(`nothing was signed, because ${reason} (${KEY_CHANGE_GUIDE})`);
   const distrusts = ({ keys }: KeyReader): boolean => keys !== undefined && !keys.includes(key);
-
-  if (isDigestKey(key)) await refuseOlderReaders(fleet, key);
 
   const deployed = await functionReader(fleet);
   if (distrusts(deployed))

@@ -6,8 +6,8 @@
 
 import { age, oneLine } from '#authoring/output';
 import { type JsonObject, MINUTE_MS, stringAt } from '#engine/values';
-import { type Cluster, FIRST_FORMAT, StoreError } from '#runtime/bundle';
-import type { CopyNotice, SenderReport } from '#runtime/report-schemas';
+import { type Cluster, StoreError } from '#runtime/bundle';
+import type { SenderReport } from '#runtime/report-schemas';
 import { canDeploySender } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { NO_SENDER_FIX, SENDER_LOGS, silentSenderFix } from '../hints.ts';
@@ -68,16 +68,6 @@ export function observeBySender(
  */
 export function isRecent(time: string, now: number): boolean {
   return Math.abs(now - Date.parse(time)) <= MAX_REPORT_AGE_MS;
-}
-
-/**
- * Returns a notice if a recent report comes from a copy of the cluster: one with the same Secrets, but not with this
- * `uid`. Only senders before store format 6 count. A newer one stores no report in a copy, but a notice of its own.
- */
-export function olderCopyIn({ proof, sender }: SenderReport, uid: string, now: number): CopyNotice | undefined {
-  if (!proof?.uid || !uid || proof.uid === uid || !isRecent(proof.time, now)) return undefined;
-  if ((sender?.format ?? 0) >= FIRST_FORMAT.senderIdentity) return undefined;
-  return { time: proof.time, since: proof.time, uid: proof.uid, replacesFacts: true };
 }
 
 const CUT_OFF = 'its sender cannot report while the function does not answer';

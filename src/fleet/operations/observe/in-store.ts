@@ -6,7 +6,7 @@ import type { Cluster } from '#runtime/bundle';
 import { connectionOf } from '../documents/connection.ts';
 import { readCopyNotice, readReport } from '../documents/reports.ts';
 import type { Fleet } from '../fleet.ts';
-import { isRecent, observeBySender, olderCopyIn } from './by-sender.ts';
+import { isRecent, observeBySender } from './by-sender.ts';
 import type { Observation } from './observation.ts';
 import { observeSnapshot } from './snapshot.ts';
 
@@ -45,7 +45,7 @@ export async function observeInStore(
   // The report of a copy, or of the cluster that this one has replaced, says nothing about this one.
   const isFromThisCluster = !reportedUid || reportedUid === uid;
   const isNoticeCurrent = notice && notice.uid !== uid && isRecent(notice.time, now());
-  const copy = olderCopyIn(report, uid, now()) ?? (isNoticeCurrent ? notice : undefined);
+  const copy = isNoticeCurrent ? notice : undefined;
 
   // A sender with `keys` reports through the function, so an outage cuts it off. But a function behind a Service may be
   // well although this machine cannot reach it.

@@ -4,15 +4,13 @@
  */
 
 import { join } from 'node:path';
-import { type Diagnostic, InputError } from '#engine/diagnostics';
-import { credentialsModeOf, hasAccess, isWithoutCluster } from '#fleet/project';
-import { type Channel, type Cluster, clusterFormatOf, FIRST_FORMAT } from '#runtime/bundle';
+import type { Diagnostic } from '#engine/diagnostics';
+import { hasAccess, isWithoutCluster } from '#fleet/project';
+import type { Channel, Cluster } from '#runtime/bundle';
 import { findNamespaces } from '#snapshots';
-import { newestFeatureOf } from '../bundles/entry-formats.ts';
 import { type Changes, diffCluster } from '../diff/diff.ts';
 import { type ClusterTarget, type PresentState, renderTarget } from '../diff/sides.ts';
 import { readCluster } from '../documents/clusters.ts';
-import { reasonToDeploy, refuseOlderFunction } from '../documents/deployed.ts';
 import { providedScope } from '../facts/send.ts';
 import { unservedLookups } from '../facts/unserved.ts';
 import type { Fleet } from '../fleet.ts';
@@ -25,13 +23,12 @@ import { refuseForeign } from '../objects/objects.ts';
 import { findOriginals } from '../objects/originals.ts';
 import type { ClusterRequest, PublishedState, RenderInput } from '../render/input.ts';
 import { roleNamespaces } from '../render/namespace-roles.ts';
-import { without } from '../without.ts';
 import { conditionWarnings } from './condition-warnings.ts';
 import { findDeniedObjects } from './denied-objects.ts';
 import { refuseEditedCredentials, revertWarnings } from './edited-credentials.ts';
 import { type ClusterKnowledge, observeStoreOnly, observeWithAccess, observeWithoutAccess } from './observation.ts';
 import { platformWarnings } from './platform-namespaces.ts';
-import { missingRights, readPresentObjects, requireSwitchRights } from './present.ts';
+import { readPresentObjects, requireSwitchRights } from './present.ts';
 import { readPublished } from './published.ts';
 import { secretsFor } from './secrets.ts';
 
@@ -56,7 +53,7 @@ export interface PlanOptions {
 
 /**
  * Plans the sync of one cluster. `channel` is the one that the cluster should follow, and need not be stored yet.
- * Throws `InputError` if a guard refuses, for example because the deployed function is too old.
+ * Throws `InputError` if a guard refuses.
  */
 export async function planCluster(
   fleet: Fleet,
@@ -65,29 +62,7 @@ export async function planCluster(
   options: PlanOptions = {},
 ): Promise<Plan> {
   const before = await readCluster(fleet.store, request.name);
-  const plan = await planDelivery(fleet, request, before, channel, options);
-
-  // An older function would misread the names in the URLs of the new webhooks.
-  const feature = newestFeatureOf((await fleet.archive.routing(plan.served.routing)).entries);
-  if (feature) await refuseOlderFunction(fleet, feature.format);
-
-  // The deployed function must be able to read the cluster's new document.
-  const format = clusterFormatOf(plan.document);
-  // A channel with labels shows that the function reads their format.
-  const provenFormat = Math.max(
-    channel.labels ? FIRST_FORMAT.labels : FIRST_FORMAT.routings,
-    before ? clusterFormatOf(before) : 0,
-  );
-  const reason = format > provenFormat ? await reasonToDeploy(fleet, format) : undefined;
-  if (reason === undefined) return plan;
-  if (!before || request.credentials.kind === 'derived') throw new InputError(reason);
-
-  // A cluster that has just joined needs a newer format, but a function that is down cannot confirm that it reads it.
-  // So plan without the new credentials, so that other changes, such as failing open, still arrive. The sync then fails
-  // with `joinFailure`.
-  const settings = without(request.settings, 'credentials');
-  const credentials = credentialsModeOf(settings);
-  return planCluster(fleet, { ...request, settings, credentials, joinFailure: reason }, channel, options);
+  return planDelivery(fleet, request, before, channel, options);
 }
 
 /**
@@ -163,12 +138,11 @@ async function planWithAccess(
   );
   let target = renderTarget(input);
 
-  // Render again if the cluster lacks a namespace, or this account a right.
-  const missing = await missingRights(client, target);
+  // Render again if the cluster lacks a namespace.
   const named = await findNamespaces(client, roleNamespaces(target.facts.objects));
   const absentNamespaces = [...named.keys()].filter((name) => named.get(name) === false);
-  if (missing.lacksFlowControl || missing.lacksPodRights || absentNamespaces.length > 0) {
-    input = { ...input, given: { ...known.given, ...missing, absentNamespaces } };
+  if (absentNamespaces.length > 0) {
+    input = { ...input, given: { ...known.given, absentNamespaces } };
     target = renderTarget(input);
   }
 

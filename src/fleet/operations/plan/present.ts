@@ -2,21 +2,18 @@
  * Reads the present state of a cluster that postern has access to, and checks the rights of the account there. It
  * changes nothing.
  *
- * plan.ts calls `missingRights` while it renders the wanted state, then `readPresentObjects`, whose result it compares with
- * that state (../diff), and last `requireSwitchRights`.
+ * plan.ts calls `readPresentObjects`, whose result it compares with the wanted state (../diff), and then
+ * `requireSwitchRights`.
  */
 
-import { type ClusterClient, type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
-import { type JsonObject, stringAt } from '#engine/values';
+import { type ClusterClient, type ClusterReader, hasCode, type ObjectReference } from '#cluster-client';
+import type { JsonObject } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { isPublic, ownedWebhooks, wantedWebhooks } from '../diff/diff.ts';
 import type { ClusterTarget, PresentState } from '../diff/sides.ts';
-import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
 import type { Fleet } from '../fleet.ts';
-import { needsPodRights } from '../installation/installation.ts';
 import { configurationAsJson, FIRST, isVacated, nativeIn } from '../objects/installed.ts';
 import { joinReferences, type ObjectChanges, readExistingObjects } from '../objects/objects.ts';
-import type { Preconditions } from '../render/input.ts';
 import type { WantedState } from '../render/wanted.ts';
 import { routingOf } from './observation.ts';
 
@@ -67,38 +64,11 @@ export function nativesIfListed(client: ClusterReader): Promise<readonly ObjectR
 }
 
 /**
- * Finds out whether the account may not read the wanted objects for API Priority and Fairness, or the quota and the
- * NetworkPolicy of postern's Pods. Roles that an older release has printed lack these rights, and that must not stop
- * the sync: the caller renders again without those objects. Throws `InputError` for any other failure.
- */
-export async function missingRights(
-  client: ClusterReader,
-  { facts: { objects } }: WantedState,
-): Promise<Pick<Preconditions, 'lacksFlowControl' | 'lacksPodRights'>> {
-  const isForbidden = async (checkedObjects: readonly JsonObject[]): Promise<boolean> => {
-    try {
-      await client.get(checkedObjects.map(referenceOf));
-      return false;
-    } catch (error) {
-      if (hasCode(error, 'forbidden')) return true;
-      throw error;
-    }
-  };
-
-  const flowControlObjects = objects.filter((object) => stringAt(object, 'apiVersion').startsWith(FLOW_CONTROL_GROUP));
-  return {
-    lacksFlowControl: await isForbidden(flowControlObjects),
-    lacksPodRights: await isForbidden(objects.filter(needsPodRights)),
-  };
-}
-
-/**
  * Checks the right to write the webhook configuration `0-postern` (`FIRST`) before a change of `mutateFirst`. That
  * setting moves the mutating webhooks to a configuration with another name, so a change shows as a plan that prunes the
  * old one.
  *
- * The role of 0.7.0 may not write `0-postern`. A switch with that role would stop halfway, so it must not begin. Throws
- * `ClusterError`.
+ * Without that right, a switch would stop halfway, so it must not begin. Throws `ClusterError`.
  */
 export async function requireSwitchRights(
   client: ClusterClient,

@@ -10,15 +10,12 @@ import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { areNativeCopiesDue } from '../installation/native-copies.ts';
 import { placeholderWarnings } from '../objects/neighbours.ts';
-import { assumedRouting } from '../older-formats/routing.ts';
 import { MOST_ROUTINGS, nextPin, presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, refuseConflicts, wantedView } from '../rollout/views.ts';
 import type { Intent, MoveTarget } from './intent.ts';
 
 export interface Effects {
   readonly pins: NonNullable<Channel['pins']>;
-  /** Whether a function that knows no pins would serve some cluster wrongly. */
-  readonly needsPins: boolean;
   /** Clusters that keep an older revision, or do not compare the shadow, until they get new webhooks. */
   readonly pending: readonly string[];
   /**
@@ -52,7 +49,6 @@ export async function effectsOf(
   const warnings: WarningCache = new Map();
   const behind: Record<Lag, string[]> = { pending: [], unconfirmed: [] };
   const nativeCopiesDue: string[] = [];
-  let needsPins = (current?.pins?.length ?? 0) > 0;
 
   for (const [name, cluster] of clusters) {
     if (cluster.channel !== channelName) continue;
@@ -68,15 +64,10 @@ export async function effectsOf(
 
     // Move its pins.
     const present = await presentPins(archive, current, name, cluster);
-    const target = { channel, name, wanted: view, restored, movedAt: channel.createdAt, keepsLabels: !channel.labels };
+    const target = { channel, name, wanted: view, restored, movedAt: channel.createdAt };
     // `planMove` passes the stored channel itself if nothing is published.
     const pins = channel === current ? present : await Promise.all(present.map((pin) => nextPin(archive, pin, target)));
-    for (const pin of pins) {
-      addToGroup(groups, pin, name);
-      // A function of store format 1 ignores pins. That is harmless only if the cluster has the very webhooks which
-      // that format would make for the wanted bundle.
-      needsPins ||= pin.digest !== wanted || pin.routing !== (await assumedRouting(archive, name, cluster, wanted));
-    }
+    for (const pin of pins) addToGroup(groups, pin, name);
 
     // See whether it needs a sync to get the revision.
     const isBehind = (pin: Pin): boolean => !isSameView(pin, view) || pin.shadow !== shadow;
@@ -88,7 +79,7 @@ export async function effectsOf(
   const pins = [...groups.values(), ...pinsOfUnreadable(current, unreadable)];
   const byMessage = new Map([...warnings.values()].flat().map((warning) => [warning.message, warning]));
   const diagnostics = [...byMessage.values()];
-  return { pins, needsPins, ...behind, nativeCopiesDue, unreadable, diagnostics };
+  return { pins, ...behind, nativeCopiesDue, unreadable, diagnostics };
 }
 
 /** Warnings by all that they depend on, so that clusters which are alike compute them once. */

@@ -4,13 +4,18 @@
  */
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
+import { once } from '#engine/values';
 import { KEY_CHANGE_GUIDE } from '#fleet/project';
-import { channelKey, FIRST_FORMAT, isDigestKey, readHeadId, StoreError, signersOf } from '#runtime/bundle';
-import { askFunction, type FunctionAnswer } from '../documents/deployed.ts';
+import { channelKey, readHeadId, StoreError, signersOf } from '#runtime/bundle';
+import {
+  askFunction,
+  type FunctionAnswer,
+  refuseOlderFunction,
+  unconfirmedFormatWarnings,
+} from '../documents/deployed.ts';
 import { withLease } from '../documents/lease.ts';
 import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
 import { SETTLE_MS } from '../observe/probe.ts';
-import { olderPodsText, podsWithoutDigestKeys, refuseOlderPods } from './digest-keys.ts';
 import { guardStops, runGuard, type Way } from './guards.ts';
 
 export interface SignedWrite {
@@ -19,8 +24,6 @@ export interface SignedWrite {
   readonly command: string;
   /** The keys in the store of the documents that it may replace. */
   readonly replaces: readonly string[];
-  /** The clusters whose Pods it gives the project's `image`. */
-  readonly upgrades?: readonly string[];
   /** A dry run takes no lease, and needs no signing key. With one, it stops where the real run would. */
   readonly isDryRun?: boolean | undefined;
   /** Takes each warning. By default, they are printed at once. */
@@ -35,8 +38,10 @@ export async function throughGate<Result>(
 ): Promise<Result> {
   const { way, command, replaces, isDryRun, warn = (text) => fleet.notify(`warning: ${text}`) } = write;
   if (!isDryRun) requireSigner(fleet);
-  for (const warning of await checkKey(fleet, way, replaces)) warn(warning);
-  for (const warning of await checkPods(fleet, write)) warn(warning);
+
+  const ask = once(() => askFunction(fleet));
+  for (const warning of await checkFormat(fleet, way, ask)) warn(warning);
+  for (const warning of await checkKey(fleet, way, replaces, ask)) warn(warning);
   if (isDryRun) return work(fleet);
 
   const result = await (guardStops('lease', way) ? withLease(fleet, command, work) : work(fleet));
@@ -44,6 +49,15 @@ export async function throughGate<Result>(
   const { unseen } = await checkAfterWrite(fleet, way);
   if (unseen) warn(unseen);
   return result;
+}
+
+/** Throws `InputError` if the function says that it is too old, and can return a warning if it does not say. */
+async function checkFormat(fleet: Fleet, way: Way, ask: () => Promise<FunctionAnswer>): Promise<readonly string[]> {
+  if (!guardStops('readableFormat', way)) return [];
+
+  const answer = await ask();
+  refuseOlderFunction(fleet.project, answer);
+  return unconfirmedFormatWarnings(fleet, answer);
 }
 
 /**
@@ -66,36 +80,13 @@ export async function checkKey(
   const answer = await ask();
   if (distrustsKey(fleet, answer) && !(await readsOtherStore(fleet)))
     throw new InputError(
-      `nothing was written, because ${distrustText(fleet)}. ${trustFix(fleet, answer)}, and run this again (${KEY_CHANGE_GUIDE})`,
+      `nothing was written, because ${distrustText(fleet)}. ${trustFix(fleet)}, and run this again (${KEY_CHANGE_GUIDE})`,
     );
   return answer.keys ? [] : [unconfirmedKeyText(fleet, answer)];
 }
 
 async function replacesOtherKey(fleet: Fleet, replaces: readonly string[]): Promise<boolean> {
   return (await pMap(replaces, (key) => fleet.hasPresentSignature(key), IN_PARALLEL)).includes(false);
-}
-
-/**
- * Throws `InputError` if a key in a service would replace documents that a reporting Pod can still verify, and that Pod
- * is too old for such a key. A write that upgrades the Pod only gets a warning, and one that ends a cluster's access
- * never waits. Nor do rollbacks and suspensions, which do not come here.
- */
-async function checkPods(fleet: Fleet, { way, replaces, upgrades = [] }: SignedWrite): Promise<readonly string[]> {
-  const key = fleet.project.publicKeys.find(isDigestKey);
-  if (key === undefined || way === 'revoke') return [];
-
-  const losesReaders = isDigestKey(fleet.signer?.publicKey ?? '') && (await replacesOtherKey(fleet, replaces));
-  if (!losesReaders && upgrades.length === 0) return [];
-
-  const pods = await podsWithoutDigestKeys(fleet);
-  const notUpgraded = pods.filter(({ cluster }) => !upgrades.includes(cluster));
-  if (losesReaders) refuseOlderPods(notUpgraded, key);
-
-  const upgraded = pods.filter((pod) => !notUpgraded.includes(pod));
-  if (upgraded.length === 0) return [];
-  return [
-    `${olderPodsText(upgraded, key)}. Make sure that ${fleet.project.image} is of this version, and that the clusters apply this sync soon`,
-  ];
 }
 
 /**
@@ -122,7 +113,7 @@ export interface WriteCheck {
   /** Why the write has no effect, and what to do. */
   readonly unseen?: string;
   /** The guard that has found that. Absent if the function has only left it open. */
-  readonly guard?: 'trustedKey' | 'readableFormat' | 'sameStore';
+  readonly guard?: 'trustedKey' | 'sameStore';
 }
 
 /** A command has done its work by now, or has had an answer, so it does not wait long for a function that hangs. */
@@ -134,22 +125,16 @@ function askWithHead(fleet: Fleet): Promise<FunctionAnswer> {
 
 /** What a write has changed without asking the function first. */
 export interface UncheckedWrite {
-  /** Its store format. */
-  readonly format?: number;
   /** Whether another key had signed the document that it replaced. */
   readonly hasNewKey?: boolean;
 }
 
 /** Asks the function whether it can use what was just written. Never rejects. */
-export async function checkAfterWrite(
-  fleet: Fleet,
-  way: Way,
-  { format = 1, hasNewKey }: UncheckedWrite = {},
-): Promise<WriteCheck> {
+export async function checkAfterWrite(fleet: Fleet, way: Way, { hasNewKey }: UncheckedWrite = {}): Promise<WriteCheck> {
   const { url, store } = fleet.project;
   const answer = await askWithHead(fleet);
 
-  // This comes first: the keys and the format of a function that does not read the write do not matter.
+  // This comes first: the keys of a function that does not read the write do not matter.
   const warning = `the function at ${url} reads another store than ${store}, so it does not see this change. Correct \`store\` or \`url\` in postern.yaml, or deploy the function with this store`;
   const checkStore = async () => ((await readsOtherStore(fleet, answer)) ? { warning } : undefined);
   const [unseen] = await runGuard('sameStore', way, checkStore);
@@ -157,14 +142,8 @@ export async function checkAfterWrite(
 
   if (distrustsKey(fleet, answer))
     return {
-      unseen: `${distrustText(fleet)}, so each new instance answers 503. ${trustFix(fleet, answer)}`,
+      unseen: `${distrustText(fleet)}, so each new instance answers 503. ${trustFix(fleet)}`,
       guard: 'trustedKey',
-    };
-
-  if (answer.format !== undefined && answer.format < format)
-    return {
-      unseen: `the function is older than these policies, and cannot read them. Deploy the newer function`,
-      guard: 'readableFormat',
     };
 
   return hasNewKey && !answer.keys ? { unseen: unconfirmedKeyText(fleet, answer) } : {};
@@ -194,10 +173,7 @@ export async function readsOtherStore(fleet: Fleet, given?: FunctionAnswer): Pro
   }
 }
 
-function trustFix({ project, signer }: Fleet, answer: FunctionAnswer): string {
-  if (isTooOldFor(signer?.publicKey ?? '', answer))
-    return 'It is too old for a key in a service, and would not start with that key in its settings. Run `postern init --upgrade .`, add the key to POSTERN_PUBLIC_KEYS, deploy the newer function';
-
+function trustFix({ project, signer }: Fleet): string {
   // Only `facts` signs with a key that the project lacks. A sender's former key must not get the right to sign policies.
   const isProjectKey = project.publicKeys.some((key) => key === signer?.publicKey);
   return isProjectKey
@@ -206,15 +182,10 @@ function trustFix({ project, signer }: Fleet, answer: FunctionAnswer): string {
 }
 
 function distrustsKey({ signer }: Fleet, answer: FunctionAnswer): boolean {
-  if (!signer) return false;
-  return isTooOldFor(signer.publicKey, answer) || answer.keys?.includes(signer.publicKey) === false;
+  return signer !== undefined && answer.keys?.includes(signer.publicKey) === false;
 }
 
-function isTooOldFor(key: string, { format }: FunctionAnswer): boolean {
-  return isDigestKey(key) && format !== undefined && format < FIRST_FORMAT.digestKeys;
-}
-
-function unconfirmedKeyText({ signer }: Fleet, { failure = 'it is too old to tell' }: FunctionAnswer): string {
+function unconfirmedKeyText({ signer }: Fleet, { failure = 'it lists no keys' }: FunctionAnswer): string {
   return `the signing key ${signer?.publicKey} is new, and the function has not confirmed that it trusts it (${failure}). Unless it was deployed with that key in POSTERN_PUBLIC_KEYS, each new instance answers 503`;
 }
 

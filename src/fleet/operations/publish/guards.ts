@@ -33,8 +33,8 @@ export type Way =
   | 'sign';
 
 /**
- * - `stop`: the command fails before it writes. Scripts rely on exit codes, so a cell that has been released as `warn`
- *   or `off` must not become `stop`.
+ * - `stop`: the command fails before it writes. Scripts rely on exit codes, so a cell that becomes `stop` needs an upgrade
+ *   step in the changelog.
  * - `warn`: it prints a warning, and goes on.
  * - `after`: it writes first, and then fails. That is for a rollback, which never waits for the function.
  * - `off`: the guard does not apply.
@@ -58,7 +58,7 @@ export const GUARDS = {
     pushFacts: 'stop',
     sign: 'stop',
   },
-  /** The function can read the store format, and run the policies. A snapshot is written in an older format instead. */
+  /** The function does not say that it is too old for the store format. `verify --sign` changes no document's text. */
   readableFormat: {
     publish: 'stop',
     publishFile: 'stop',
@@ -67,9 +67,9 @@ export const GUARDS = {
     syncShadow: 'stop',
     promoteChannel: 'stop',
     promoteCandidate: 'stop',
-    rollback: 'after',
+    rollback: 'stop',
     connect: 'stop',
-    revoke: 'off',
+    revoke: 'stop',
     suspend: 'stop',
     pushFacts: 'off',
     sign: 'off',

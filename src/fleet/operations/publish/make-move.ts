@@ -5,13 +5,14 @@
  */
 
 import { InputError } from '#engine/diagnostics';
-import { type Channel, channelFormatOf, channelKey, isName, readChannel, StoreError } from '#runtime/bundle';
+import { channelKey, isName, readChannel, StoreError } from '#runtime/bundle';
+import { askFunction, refuseOlderFunction } from '../documents/deployed.ts';
 import { Overtaken, withLease } from '../documents/lease.ts';
 import { type Fleet, requireSigner } from '../fleet.ts';
 import { retry } from '../retry.ts';
 import { recordPromotion, requirePublishedCommit } from '../rollout/published-commit.ts';
 import { checkAfterWrite, throughGate } from './gate.ts';
-import { GUARDS, type Guard, guardStops } from './guards.ts';
+import { GUARDS, guardStops } from './guards.ts';
 import { type Intent, wayOf } from './intent.ts';
 import { applyMove, type MovePlan, planMove } from './move.ts';
 import { refuseStaleCandidate } from './trial.ts';
@@ -30,6 +31,8 @@ type Forward = Exclude<Intent, { readonly kind: 'rollback' }>;
 
 /** An attempt is repeated only if another writer came in between. The limit ends a race of two such commands. */
 const MOST_ATTEMPTS = 5;
+/** How long a function that hangs can delay a rollback. */
+const ROLLBACK_ASK_MS = 1_000;
 
 /**
  * Plans a move and, unless it is a dry run, writes it under the lease. Returns the plan, with the channel as it was
@@ -87,7 +90,8 @@ async function rollBack(fleet: Fleet, intent: Rollback, { warn }: MoveOptions): 
   // Taking the lease stops a running sync. A rollback that cannot work, such as one with a mistyped channel, must fail
   // before that.
   requireSigner(fleet);
-  await planMove(fleet, intent);
+  const [answer] = await Promise.all([askFunction(fleet, { timeoutMs: ROLLBACK_ASK_MS }), planMove(fleet, intent)]);
+  if (guardStops('readableFormat', 'rollback')) refuseOlderFunction(fleet.project, answer);
   const hasNewKey = !(await fleet.hasPresentSignature(channelKey(intent.channel)));
 
   let targetRevision = intent.to;
@@ -113,23 +117,14 @@ async function rollBack(fleet: Fleet, intent: Rollback, { warn }: MoveOptions): 
     isRetryable: (error) => error instanceof Overtaken,
   });
 
-  // After the write, because a rollback never waits for a function that hangs.
-  const { unseen, guard } = await checkAfterWrite(fleet, 'rollback', {
-    format: channelFormatOf(plan.channel),
-    hasNewKey,
-  });
-  if (guard && GUARDS[guard].rollback === 'after')
-    throw new InputError(`${intent.channel} was rolled back in the store, but ${unseen}. ${wayBack(plan, guard)}`);
+  // After the write, because a rollback must not wait long for a function that hangs.
+  const { unseen, guard } = await checkAfterWrite(fleet, 'rollback', { hasNewKey });
+  if (guard && GUARDS[guard].rollback === 'after') {
+    const again = `postern rollback ${intent.channel} --to ${plan.restored?.revision}`;
+    throw new InputError(
+      `${intent.channel} was rolled back in the store, but ${unseen}. Or run \`${again}\` with a key that it trusts`,
+    );
+  }
   if (unseen) warn?.(unseen);
   return plan;
-}
-
-/** Says how to recover, without a deployment, from a rollback that the function cannot use. */
-function wayBack({ intent, restored, found }: MovePlan, guard: Guard): string {
-  const rollBackTo = (revision: Channel | undefined): string =>
-    `\`postern rollback ${intent.channel} --to ${revision?.revision}\``;
-
-  return guard === 'trustedKey'
-    ? `Or run ${rollBackTo(restored)} with a key that it trusts`
-    : `Or undo this rollback with ${rollBackTo(found?.channel)}`;
 }

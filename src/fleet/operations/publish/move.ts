@@ -7,12 +7,10 @@ import { allPolicies } from '#engine/policy';
 import type { CheckoutOrigin } from '#fleet/project';
 import {
   type BundleStore,
-  bundleFormatOf,
   type Channel,
   canonicalJson,
   channelKey,
   decodeBundle,
-  FIRST_FORMAT,
   moveChannel,
   nextRevision,
   readChannel,
@@ -22,20 +20,18 @@ import { unlessLost } from '../bundles/archive.ts';
 import { fetchBundle } from '../bundles/bundles.ts';
 import { iso } from '../documents/channels.ts';
 import { readClusters, type StoredClusters } from '../documents/clusters.ts';
-import { requireDeployed } from '../documents/deployed.ts';
 import { Overtaken } from '../documents/lease.ts';
 import { noteBundleOrigin, wasPublishedAsFile } from '../documents/published-files.ts';
 import type { Fleet } from '../fleet.ts';
 import { declaresClusters, deliveryFor, syncCommand, syncWouldReplace } from '../hints.ts';
 import { refuseLargeNativeCopies } from '../installation/native-copies.ts';
-import { formatFor, inFormat, oldestFormat } from '../older-formats/channel.ts';
 import { changesBetween, changeText, shortened } from '../rollout/changes.ts';
 import { formatChangesByPolicy } from '../rollout/changes-by-policy.ts';
 import { wantedView } from '../rollout/views.ts';
 import { without } from '../without.ts';
+import { withBundleFormat } from './bundle-format.ts';
 import { connectFixesFor } from './connect-fixes.ts';
 import { type Effects, effectsOf } from './effects.ts';
-import { guardStops } from './guards.ts';
 import { type Intent, type MoveTarget, resolveMoveTarget, wayOf } from './intent.ts';
 import { type ChannelMember, channelMembers, labelChanges } from './members.ts';
 import { holdClusters, type OlderReader, readersToHold } from './older-readers.ts';
@@ -148,9 +144,6 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
 
   // Make the revision.
   const changesLabels = relabels || labelLines.length > 0;
-  const neededFormat = Math.max(changesLabels ? FIRST_FORMAT.labels : 1, bundleFormatOf(compiled));
-  const asksFunction = guardStops('readableFormat', way);
-  const format = await formatFor(fleet, target.found, stored, neededFormat, asksFunction);
   const next: Channel = {
     revision: await nextRevision(store, intent.channel, current),
     createdAt: iso(fleet.now()),
@@ -163,12 +156,9 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
     ...(await rollbackFields(store, intent, target)),
   };
 
-  // Add its pins, and choose the oldest format that holds it.
-  const effects = await effectsOf(fleet, intent, inFormat(format, next), target, stored);
-  if (asksFunction && format === 1 && effects.needsPins) await requireDeployed(fleet, FIRST_FORMAT.routings);
-  const whole = { ...next, pins: effects.pins };
-  const formatWithPins = effects.needsPins ? Math.max(format, FIRST_FORMAT.routings) : format;
-  const channel = inFormat(await oldestFormat(archive, formatWithPins, whole), whole);
+  // Add its pins, and the format of its bundles.
+  const effects = await effectsOf(fleet, intent, next, target, stored);
+  const channel = await withBundleFormat(archive, { ...next, pins: effects.pins }, compiled, current);
   const held = await readersToHold(fleet, intent.channel, target, channel, stored.clusters);
   return {
     ...target,

@@ -9,7 +9,7 @@
 import pMap from 'p-map';
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Channel, type Cluster, channelFormatOf, FIRST_FORMAT, moveChannel, readChannel } from '#runtime/bundle';
+import { BUNDLE_FORMATS, type Channel, type Cluster, moveChannel, readChannel } from '#runtime/bundle';
 import { holdingChannelName, iso } from '../documents/channels.ts';
 import { changeCluster, existingCluster } from '../documents/clusters.ts';
 import { connectionOf } from '../documents/connection.ts';
@@ -33,11 +33,6 @@ export interface OlderReader {
 /** A sync continues after this error, because it is the sync that delivers the newer readers. */
 export class WaitsForReaders extends InputError {}
 
-/** The format to assume for a sender whose report states none. The first senders that reported did not. */
-const FIRST_REPORTING_FORMAT = FIRST_FORMAT.senderReports;
-/** The format to assume for a server whose answer states none. Servers up to this format did not. */
-const LAST_UNSTATED_FORMAT = FIRST_FORMAT.formatInProbes - 1;
-
 /**
  * Returns what in a cluster cannot read a store format, according to the sender's last report. `undefined` if all can,
  * or if there is no report. Rejects with `StoreError`.
@@ -50,7 +45,7 @@ export async function olderReaderIn(
 ): Promise<OlderReader | undefined> {
   const connection = connectionOf(name, cluster);
   // The report of a sender that was removed stays in the store.
-  if (format <= FIRST_REPORTING_FORMAT || !(connection.sender || connection.record.hasSender)) return undefined;
+  if (format < BUNDLE_FORMATS[0] || !(connection.sender || connection.record.hasSender)) return undefined;
 
   const report = await readReport(store, name, cluster);
   const { sender, proof } = report instanceof Error ? {} : report;
@@ -61,8 +56,8 @@ export async function olderReaderIn(
   const answer = connection.service !== undefined && proof?.probed.kind === 'answered' && proof.probed.report;
   const server = connection.service === LOCAL_SERVICE ? 'local copy' : 'server';
   const readers: string[] = [];
-  if ((sender?.format ?? FIRST_REPORTING_FORMAT) < format) readers.push('sender');
-  if (answer && (answer.format ?? LAST_UNSTATED_FORMAT) < format) readers.push(server);
+  if ((sender?.format ?? 0) < format) readers.push('sender');
+  if (answer && (answer.format ?? 0) < format) readers.push(server);
   if (readers.length === 0) return undefined;
   return { cluster: name, text: `the ${readers.join(' and ')} of ${name}`, isSilent: !isRecent(time, now()) };
 }
@@ -78,8 +73,8 @@ export async function readersToHold(
   next: Channel,
   clusters: ReadonlyMap<string, Cluster>,
 ): Promise<readonly OlderReader[]> {
-  const format = channelFormatOf(next);
-  if (!found || format <= channelFormatOf(found.channel)) return [];
+  const format = next.bundleFormat ?? 0;
+  if (!found || format <= (found.channel.bundleFormat ?? 0)) return [];
 
   const members = [...clusters].filter(([, { channel }]) => channel === name);
   const readerOfMember = await pMap(members, (member) => olderReaderIn(fleet, ...member, format), IN_PARALLEL);

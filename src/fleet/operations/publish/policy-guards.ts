@@ -22,7 +22,6 @@ import { guardStops, type Objection, runGuard, type Way } from './guards.ts';
 import { bindingNamesFor, findIdleBindings, listBindings } from './idle-bindings.ts';
 import { type Intent, type MoveTarget, wayOf } from './intent.ts';
 import type { ChannelMember } from './members.ts';
-import { requireCelFunctions } from './newer-functions.ts';
 import { rolledBackIn, UndoesRollback } from './rolled-back.ts';
 import { wideExceptionWarnings } from './wide-exceptions.ts';
 
@@ -48,7 +47,7 @@ export async function guardPolicies(fleet: Fleet, given: GuardedMove): Promise<r
     ? given
     : { ...given, next: given.content, compiled: given.before ?? given.compiled };
 
-  const { intent, compiled, before, differences, next } = move;
+  const { intent, compiled, differences, next } = move;
   const { allowRemoval, allowDeletion, allowFailing, republishes } = intent;
   const way = wayOf(intent);
   const isEnforced = !next.shadow;
@@ -65,7 +64,6 @@ export async function guardPolicies(fleet: Fleet, given: GuardedMove): Promise<r
     warnings.push(...(await runGuard('replacedFile', way, () => checkReplacedFile(fleet, move))));
   if (bringsBundle) warnings.push(...wideExceptionWarnings(differences, compiled, fleet.now()));
 
-  if (guardStops('readableFormat', way)) await requireCelFunctions(fleet, compiled, before);
   if (guardStops('removal', way) && bringsBundle && !allowRemoval) refuseLoss(differences, compiled, allowDeletion);
   if (guardStops('lostDenial', way) && !allowRemoval) await refuseDenialsLostByMove(fleet, move);
 

@@ -6,19 +6,11 @@
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import { MINUTE_MS, once } from '#engine/values';
-import {
-  type Cluster,
-  clusterKey,
-  FIRST_FORMAT,
-  isInEffect,
-  type PolicySuspension,
-  readChannel,
-  StoreError,
-} from '#runtime/bundle';
+import { type Cluster, clusterKey, isInEffect, type PolicySuspension, readChannel, StoreError } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { iso } from '../documents/channels.ts';
 import { changeSuspensions } from '../documents/clusters.ts';
-import { askFunction, type FunctionAnswer, olderFunctionText } from '../documents/deployed.ts';
+import { askFunction, type FunctionAnswer, refuseOlderFunction } from '../documents/deployed.ts';
 import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { checkAfterWrite, checkKey } from './gate.ts';
@@ -64,10 +56,8 @@ export async function suspendPolicy(
   const nameWarnings = checkPolicyName(bundles, policy);
   // A function that does not answer must not stop a suspension.
   const answer = await askFunction(fleet);
-  const functionWarnings = [
-    ...checkFunction(fleet, answer),
-    ...(await checkKeyFor(fleet, clusters, async () => answer)),
-  ];
+  if (guardStops('readableFormat', 'suspend')) refuseOlderFunction(fleet.project, answer);
+  const keyWarnings = await checkKeyFor(fleet, clusters, async () => answer);
 
   const { author } = await fleet.origin();
   const now = fleet.now();
@@ -85,7 +75,7 @@ export async function suspendPolicy(
   const warnings = [
     ...nameWarnings,
     ...extentWarnings(bundles, policy, typedName),
-    ...functionWarnings,
+    ...keyWarnings,
     ...(answer.kind === 'failed' ? localCopyWarnings(clusters, 'suspension') : []),
     ...(await suspensionGaps(fleet, clusters, policy)),
   ];
@@ -116,6 +106,7 @@ export async function resumePolicy(
 
   const suspendedIn = withSuspension(policy);
   const ask = once(() => askFunction(fleet));
+  if (suspendedIn.size > 0 && guardStops('readableFormat', 'suspend')) refuseOlderFunction(fleet.project, await ask());
   const keyWarnings = await checkKeyFor(fleet, suspendedIn, ask);
   const results = await changeClusters(fleet, [...suspendedIn.keys()], (stored) => endSuspensions(stored, policy, now));
 
@@ -192,20 +183,6 @@ async function bundlesOf({ store, archive }: Fleet, clusters: ClustersByName): P
   }
 
   return pMap(digests, (digest) => unlessLost(archive.policies(digest)), IN_PARALLEL);
-}
-
-/**
- * Throws `InputError` if the function is too old for suspensions, which it would ignore. If it has not told its format,
- * this only returns a warning.
- */
-function checkFunction(fleet: Fleet, answer: FunctionAnswer): readonly string[] {
-  if (answer.kind === 'failed')
-    return [`the function did not tell its version (${answer.failure}). Before 0.8.0 it ignores a suspension`];
-
-  const { format } = answer;
-  if (format < FIRST_FORMAT.suspensions && guardStops('readableFormat', 'suspend'))
-    throw new InputError(`${olderFunctionText(fleet.project, format)}. Until then, use \`postern rollback\``);
-  return [];
 }
 
 /** RFC 3339, in whole seconds. */

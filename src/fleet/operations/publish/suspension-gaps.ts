@@ -9,10 +9,9 @@ import { nativeCopiesOf } from '#compiler/native';
 import { outageOf } from '#compiler/webhook';
 import { allPolicies, viewOf } from '#engine/policy';
 import { groupsOf, stringAt } from '#engine/values';
-import { type Cluster, FIRST_FORMAT, isInEffect, StoreError } from '#runtime/bundle';
+import { type Cluster, isInEffect, StoreError } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { connectionOf, contextOf } from '../documents/connection.ts';
-import { readReport } from '../documents/reports.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { describeSuspension, suspensionsIn } from '../rollout/suspensions.ts';
@@ -20,7 +19,7 @@ import { copiedBindings, lastKnownNatives, nativePolicies } from './native-polic
 
 /**
  * Describes each way in which a suspended policy can still block requests, with the clusters concerned: a native copy,
- * an old server, or an outage. The suspension is stored already, so a `StoreError` becomes a line too.
+ * or an outage. The suspension is stored already, so a `StoreError` becomes a line too.
  */
 export async function suspensionGaps(
   fleet: Fleet,
@@ -30,7 +29,6 @@ export async function suspensionGaps(
   const gapsOf = async ([name, cluster]: readonly [string, Cluster]) => {
     const texts = await Promise.all([
       nativeCopyGap(fleet, name, cluster, policy),
-      olderServerGap(fleet, name, cluster),
       outageGap(fleet, name, cluster, policy),
     ]).catch((error: unknown) => {
       if (error instanceof StoreError) return [`it is not known what else can block requests: ${error.message}`];
@@ -113,24 +111,6 @@ async function nativeCopyGap(
   const command = shellCommand([...kubectl, 'delete', 'validatingadmissionpolicybinding', ...bindings]);
   const effect = areDelivered ? 'still denies' : 'of an earlier sync may still deny';
   return `its native copy ${effect}. \`${command}\` stops that, until a sync, Flux or Argo CD restores it`;
-}
-
-/**
- * Warns if the webhooks call a server in the cluster that is too old for suspensions, or whose version is unknown. Only
- * the sender's report tells that version.
- */
-async function olderServerGap({ store }: Fleet, name: string, cluster: Cluster): Promise<string | undefined> {
-  const { service } = connectionOf(name, cluster);
-  if (service === undefined) return undefined;
-
-  const server = service === LOCAL_SERVICE ? 'the local copy' : `the server ${service}`;
-  const report = await readReport(store, name, cluster);
-  const probed = report instanceof Error ? undefined : report.proof?.probed;
-  if (probed?.kind !== 'answered')
-    return `${server} has not reported its version. Before 0.8.0 it ignores a suspension`;
-
-  if ((probed.report.format ?? 0) >= FIRST_FORMAT.suspensions) return undefined;
-  return `${server} is too old for a suspension, and still enforces the policy: upgrade it, or use \`postern rollback\``;
 }
 
 const REFUSES_VIOLATORS = 'the prefilter still has the policy, so an outage of the function can refuse its violators';

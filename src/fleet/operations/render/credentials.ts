@@ -1,7 +1,6 @@
 /** Which tokens and keys the function accepts for a cluster, and when a rotation ends the old ones. */
 
 import type { ClusterCredential } from '#fleet/project';
-import { FIRST_FORMAT } from '#runtime/bundle';
 
 import { connectionOf, senderKeyOf } from '../documents/connection.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -68,15 +67,6 @@ function joinedCredentials(
 
   const isRotating = olderTokens.length > 0 || olderKeys.length > 0;
   const credentials = { tokens: [...secrets.tokens, ...olderTokens, newest.token], isRotating, senderKey: newest.key };
-
-  // `join` may have taken over the derived key of a sender that is running. If that sender is of an older release, it
-  // would stop at a document with `keys`, so they wait until it is upgraded.
-  const isAdopted = !last?.keys && senderKeyOf(request.name, last) === newest.key;
-  if (isAdopted && (observed.sender?.format ?? 0) < FIRST_FORMAT.clusterKeys)
-    return {
-      ...credentials,
-      waitsFor: 'its sender to run an `image` of this version, which needs no access to the bucket',
-    };
 
   return {
     ...credentials,

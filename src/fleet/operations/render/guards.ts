@@ -10,12 +10,12 @@ import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { isExcluded } from '#engine/webhook';
 import { type FactsMode, isAddress } from '#fleet/project';
 import { isSecret } from '#runtime/facts';
-import { FACTS_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
 import type { Connection } from '../documents/connection.ts';
 import { providedScope } from '../facts/send.ts';
-import { endTokenFix, rolesCommand } from '../hints.ts';
+import { endTokenFix } from '../hints.ts';
 import { earlierWebhooks, placeholderWarnings } from '../objects/neighbours.ts';
+import { olderPodsProblem } from '../pods/older-peers.ts';
 import { refuseConflicts } from '../rollout/views.ts';
 import { accessWarnings } from './access-warnings.ts';
 import { aksAutomaticWarnings } from './aks-automatic.ts';
@@ -84,8 +84,8 @@ export function renderingWarnings(
   wanted: Omit<WantedState, 'diagnostics'>,
   made: MadeRouting,
 ): readonly Diagnostic[] {
-  const { request, published, given } = input;
-  const { connection, document, nativeCopies, facts } = wanted;
+  const { request, published } = input;
+  const { connection, document, nativeCopies } = wanted;
   const view = viewOf(published.wanted.compiled, connection);
   const isByHand = request.delivery.kind === 'by-hand';
 
@@ -95,15 +95,14 @@ export function renderingWarnings(
     ...patchWarnings(made.routing, view, nativeCopies.policies, connection, input.testedObjects),
     ...(document.kubernetes ? clusterWarnings(view, document.kubernetes) : []),
     ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
-    ...(given.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),
-    ...(given.lacksPodRights && facts.areDelivered ? [NO_POD_RIGHTS] : []),
+    ...olderPodsWarning(input, connection),
     ...factsWarnings(input, wanted, made.routing, view),
     ...(connection.provider === 'aks'
       ? aksAutomaticWarnings(wanted.configurations, document.kubernetes, isByHand)
       : []),
     ...earlierWebhookWarnings(input, wanted),
     ...(connection.mutateFirst ? placeholderWarnings(view) : []),
-    ...inversionWarnings(input, connection, made.routing, view),
+    ...inversionWarnings(connection, made.routing, view),
     ...lateSelectorWarnings(connection, made.routing, view),
     ...switchWarning(input, connection, view),
     ...kubeSystemWarning(connection),
@@ -134,19 +133,10 @@ function factsWarnings(
   ];
 }
 
-const NO_FLOW_SCHEMA: Diagnostic = {
-  severity: 'warning',
-  code: 'flow-schema',
-  message: `this account may not manage the FlowSchema \`${FACTS_ACCOUNT.name}\`, so facts can time out in a burst of requests`,
-  help: `apply the output of ${rolesCommand('plan')} and \`--roles sync\` again`,
-};
-
-const NO_POD_RIGHTS: Diagnostic = {
-  ...NO_FLOW_SCHEMA,
-  code: 'pod-rights',
-  message:
-    "this account may not manage the ResourceQuota or the NetworkPolicy of postern's Pods, so they get neither, and no default priority class",
-};
+function olderPodsWarning({ observed, now }: RenderInput, connection: Connection): readonly Diagnostic[] {
+  const message = olderPodsProblem(connection, observed, now);
+  return message === undefined ? [] : [{ severity: 'warning', code: 'older-pods', message }];
+}
 
 function secretsWarning(name: string): Diagnostic {
   return {

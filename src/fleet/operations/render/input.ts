@@ -47,15 +47,10 @@ export interface ClusterRequest extends ClusterMode {
   /** `--forget-previous`: the webhooks need not cover the previous revision. */
   readonly forgets?: boolean;
   /**
-   * The function is known to have the store routes, through which a sender reads and writes the store. So a new sender
+   * The function answers, so a sender can read and write the store through its store routes. A new sender then
    * needs no access to the bucket.
    */
   readonly hasStoreRoutes?: boolean;
-  /**
-   * Why `settings` lacks the `credentials` that Git has. The other changes are delivered, and then the sync fails with
-   * this reason.
-   */
-  readonly joinFailure?: string;
 }
 
 /** The part of a cluster's document that its exported files can restore. */
@@ -124,10 +119,6 @@ export interface Preconditions {
    * The kubeconfig has another certificate authority for the cluster than the stored credentials for live facts have.
    */
   readonly hasNewAuthority?: boolean;
-  /** Set if no FlowSchema for facts can be applied, because the user's role is of an older release. */
-  readonly lacksFlowControl?: boolean;
-  /** The user's role is too old for the ResourceQuota of postern's Pods, and for the NetworkPolicy of a local copy. */
-  readonly lacksPodRights?: boolean;
 }
 
 /** What is derived from the signing key, or read from the cluster. */

@@ -5,7 +5,7 @@
 import { oneLine } from '#authoring/output';
 import type { WebhookAddress } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
-import { type Cluster, canonicalJson, FIRST_FORMAT, isDigest } from '#runtime/bundle';
+import { type Cluster, canonicalJson, isDigest } from '#runtime/bundle';
 import { serviceReference } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
 import { type Endpoint, type Installed, reviewPath, serviceAddress, webhookEndpointOf } from '../objects/installed.ts';
@@ -92,12 +92,8 @@ function missingProof(
   // Without `presentCopy`, the report is about a copy that was removed since.
   if (presentCopy && preflight?.address === address && preflight.failure === undefined) return undefined;
 
-  // An older sender cannot probe the new address. A change to a copy then waits for a newer sender, while a change away
-  // from it goes ahead without a probe.
-  if ((observed.sender?.format ?? 0) < FIRST_FORMAT.preflight)
-    return settings.localCopy
-      ? 'a sender with an `image` of this version to report that the local copy answers'
-      : undefined;
+  // A sender that has never reported may not be running, so a change away from a copy goes ahead without its probe.
+  if (!observed.sender && !settings.localCopy) return undefined;
 
   const target = settings.localCopy ? 'the local copy' : address;
   return `its sender to report that ${target} answers, before the webhooks move there`;

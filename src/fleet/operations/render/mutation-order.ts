@@ -16,7 +16,6 @@ import {
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupsOf } from '#engine/values';
-import { FIRST_FORMAT } from '#runtime/bundle';
 import { type Connection, connectionOf } from '../documents/connection.ts';
 import { earlyConfigurations, hasBothNames, mutatingName } from '../objects/installed.ts';
 import { ORDER_PAGE } from '../objects/neighbours.ts';
@@ -49,24 +48,6 @@ export function waitsForNativeCopies({ request, project, published, observed, gi
   if (!isWanted || !given.isExport || connectionOf(request.name, published.before).mutateFirst) return false;
 
   return (observed.natives ?? given.exportedNatives ?? []).some(mayDenyFirstConfiguration);
-}
-
-/**
- * Whether the cluster's webhooks may have ranges of policy names. False if it calls a server in the cluster, and that
- * server or the sender is known to be too old. The sync that upgrades those Pods then makes webhooks without ranges, so
- * that it need not wait for them.
- *
- * Mutations should run in the order of their policies' names, but one webhook runs all its policies at once. Suppose
- * that `a` and `c` share a webhook, and `b` needs another. The first is then split into two ranges, the names before
- * `c` and those from `c` on, so that `b` can run between them. Each range is a part of its webhook's name and URL
- * (`engine/webhook/name-range.ts`). A server before store format 9 ignores it, and would run `a` and `c` twice.
- */
-export function readsNameRanges({ observed: { sender, probed } }: RenderInput, { service }: Connection): boolean {
-  if (service === undefined) return true;
-
-  // Before format 8, the answer to a probe does not state one.
-  const serverFormat = probed?.kind === 'answered' ? (probed.report.format ?? 0) : undefined;
-  return [sender?.format, serverFormat].every((format) => format === undefined || format >= FIRST_FORMAT.nameRanges);
 }
 
 /**
@@ -131,7 +112,6 @@ export function switchWarning(
 
 /** Warns of each mutation that runs before one with an earlier name, if both can use the same fields. */
 export function inversionWarnings(
-  input: RenderInput,
   connection: Connection,
   routing: Routing,
   view: CompiledPolicies,
@@ -148,20 +128,18 @@ export function inversionWarnings(
       severity: 'warning',
       code: 'out-of-order',
       message: `the mutation ${name} runs before ${someOf([...new Set(overtaken)], 'policies')}, against the order of their names, and they can use the same fields`,
-      help: inversionFix(input, connection),
+      help: inversionFix(connection),
     };
   });
 }
 
-function inversionFix(input: RenderInput, connection: Connection): string {
+function inversionFix(connection: Connection): string {
   if (!connection.mutateFirst) return `set \`mutateFirst: true\` in postern.yaml: ${ORDER_PAGE}`;
 
-  // Ranges would repair the order, so if they are allowed, the compiler has given them up. Their bounds are made from
+  // Ranges would repair the order, so the compiler has given them up. Their bounds are made from
   // the names of policies, and go into the webhook's name, whose length is limited (`LONGEST_ENTRY_NAME` in
   // compiler/webhook/plain-entry.ts).
-  return readsNameRanges(input, connection)
-    ? 'give these policies shorter names'
-    : 'sync again once its sender reports that the Pods of this release run';
+  return 'give these policies shorter names';
 }
 
 /** Warns of each mutation of Namespaces whose selector sees the patch of another. A native policy's would not. */

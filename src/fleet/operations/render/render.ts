@@ -10,7 +10,7 @@ import type { Cluster } from '#runtime/bundle';
 import { holdsScope, joinScopes } from '#runtime/facts';
 import { reportAccessOf } from '../audit/report-rights.ts';
 import type { ClusterRecord, Connection } from '../documents/connection.ts';
-import { canDeploySender, connectionOf, isAudited, storedConnection } from '../documents/connection.ts';
+import { canDeploySender, connectionOf, isAudited } from '../documents/connection.ts';
 import { servesPriority } from '../facts/priority.ts';
 import { providedScope } from '../facts/send.ts';
 import { holdBackWrites } from '../gitops/changed-objects.ts';
@@ -108,7 +108,7 @@ function designOf(
   credentials: AcceptedCredentials,
   kubernetes: string,
 ): Design {
-  const { request, project, certificate, published, given } = input;
+  const { request, project, certificate, published } = input;
   const { name, settings } = request;
   const routed = routingsOf(input, connection, kubernetes);
   const audited = [published.wanted, published.candidate, coveredPrevious(published, connection)];
@@ -123,10 +123,9 @@ function designOf(
     made: connection.record.rights,
     reports: reportAccessOf(settings.reports, connection.record),
     audited: isAudited(settings) ? audited.flatMap((view) => (view ? viewOf(view.compiled, view) : [])) : undefined,
-    hasPriority: servesPriority(kubernetes) && !given.lacksFlowControl,
+    hasPriority: servesPriority(kubernetes),
     kubernetes,
     hasCopy: copyStageOf(input).hasCopy,
-    lacksPodRights: given.lacksPodRights,
   };
   return { ...routed, connection, installation };
 }
@@ -212,7 +211,7 @@ function clusterDocument(
     routings,
     pinnedFor: { revision, createdAt },
     ...(facts && { facts }),
-    connection: storedConnection(connection),
+    connection,
   };
 }
 

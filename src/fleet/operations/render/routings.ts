@@ -16,7 +16,6 @@ import { isSameView } from '../rollout/views.ts';
 import { usesSnapshots } from './facts.ts';
 import type { PublishedState, RenderInput } from './input.ts';
 import { copyStageOf } from './local-copy.ts';
-import { readsNameRanges } from './mutation-order.ts';
 
 export interface ClusterRoutings {
   readonly made: ReturnType<MakeRouting>;
@@ -120,7 +119,6 @@ function routingCovering(
     ownObjects: ownObjectsOf(connection),
     splitsVersions: true,
     carriesAccess: connection.provider !== 'self-managed',
-    ...(connection.mutateFirst && { lacksNameRanges: !readsNameRanges(input, connection) }),
     narrowsFacts: usesSnapshots(input, connection),
     ...addressLimitsOf(input),
     ...(skipsFilters && { skipsFilters }),

@@ -147,7 +147,6 @@ function installationGrants(
         reports: reportAccessOf(settings.reports, record),
         hasPriority: true,
         hasCopy: settings.localCopy === true,
-        lacksPodRights: false,
         certificate: undefined,
         reserve: undefined,
         kubernetes: DEFAULT_VERSION,

@@ -1,6 +1,5 @@
 /** Chooses a cluster's pins: for each routing that it may be using, the newest revision that the routing covers. */
 
-import { viewKey } from '#engine/policy';
 import { type Channel, type Cluster, digestFor, type Pin, pinFor, publishedPin, urlRoutingOf } from '#runtime/bundle';
 import type { Archive, View } from '../bundles/archive.ts';
 import { assumedRouting } from '../older-formats/routing.ts';
@@ -52,8 +51,6 @@ export interface PinTarget {
   readonly wanted: Required<View>;
   /** When the pin is written, RFC 3339. */
   readonly movedAt: string;
-  /** Whether the pin's labels must stay. Before format 3, a channel cannot change them. */
-  readonly keepsLabels?: boolean;
   /** The revision that a rollback goes back to. */
   readonly restored?: Channel | undefined;
 }
@@ -103,13 +100,9 @@ async function servedBy(
   pin: Pin,
   target: PinTarget,
 ): Promise<Pick<Pin, 'revision' | 'digest' | 'labels'>> {
-  const { channel, name, wanted, restored, keepsLabels } = target;
-  if (isSameView(pin, wanted)) return { revision: channel.revision, ...wanted };
-  if (await archive.covers(pin.routing, wanted)) {
-    const compiled = await archive.policies(wanted.digest);
-    if (!keepsLabels || viewKey(compiled, wanted) === viewKey(compiled, pin))
-      return { revision: channel.revision, ...wanted };
-  }
+  const { channel, name, wanted, restored } = target;
+  if (isSameView(pin, wanted) || (await archive.covers(pin.routing, wanted)))
+    return { revision: channel.revision, ...wanted };
 
   // In a rollback, a routing that cannot serve the restored revision goes back to what it served at that time.
   return (restored && publishedPin(restored, name, urlRoutingOf(pin))) ?? pin;

@@ -55,7 +55,7 @@ export interface ObservedClusterState extends ObservedCluster {
   readonly outage?: ClusterOutage | undefined;
   /** The count of its `Deny` bindings and a plan's warnings about outages, for `status`. */
   readonly risks?: OutageRisks;
-  /** What goes wrong because the function is too old for its webhooks or suspensions, with the fix. */
+  /** Set if it calls a function that is too old for this command. It has the fix. */
   readonly olderFunction?: string | undefined;
   /** Flux or Argo CD has not yet applied the webhooks of its newest files. Another sync would then change nothing. */
   readonly lacksFiles: boolean;

@@ -57,8 +57,9 @@ function probeAnswer({ observed: { probed } }: ObservedCluster): ProbeReport | u
 function storeProblem(state: ObservedClusterState): Problem | undefined {
   const { cluster, channel, now } = state;
   if (isExpired(channel, now)) return failing(`channel ${cluster.channel} expired: publish it again`);
-  if (state.storeProblem !== undefined) return failing(state.storeProblem);
+  // An older function also reports a problem with the store, whose documents it refuses.
   if (state.olderFunction !== undefined) return failing(state.olderFunction);
+  if (state.storeProblem !== undefined) return failing(state.storeProblem);
 
   const { lostRevision } = state.observed.sender ?? {};
   if (lostRevision !== undefined)

@@ -7,7 +7,7 @@ import { failing, type Problem, unverified } from './condition.ts';
 
 /**
  * Returns a problem if the context leads to another cluster, or if a copy may have taken this cluster's place. A copy
- * is no problem while the cluster itself is heard from too, unless the copy's sender overwrites its facts.
+ * is no problem while the cluster itself is heard from too.
  */
 export function identityProblem(state: ObservedCluster): Problem | undefined {
   const { name, cluster, observed, now } = state;
@@ -21,10 +21,6 @@ export function identityProblem(state: ObservedCluster): Problem | undefined {
     return failing(`its context points to another cluster than before: fix the context. ${rebuiltFix(name, uid)}`);
 
   if (!copy) return undefined;
-  if (copy.replacesFacts)
-    return failing(
-      `${copyText(copy.uid)}, and the older sender there replaces its facts and reports: stop that sender. ${rebuiltFix(name, copy.uid)}`,
-    );
 
   // In a drill the cluster goes on running, and in a rebuild the copy has taken its place. Only a sign of life from the
   // cluster tells the two apart.

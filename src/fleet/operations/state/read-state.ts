@@ -10,6 +10,7 @@ import { PROBE_FORMAT } from '#runtime/admission';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
 import { readRetired } from '#runtime/serve';
 import { connectionOf, declaredIn, lastDeliveryOf } from '../documents/connection.ts';
+import type { FunctionAnswer } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
 import { areNativeCopiesDue, wantedNativeCopies } from '../installation/native-copies.ts';
@@ -22,6 +23,7 @@ import { observeInStore } from '../observe/in-store.ts';
 import type { Observation } from '../observe/observation.ts';
 import { type ProbeResult, probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { explainProbeFailure } from '../observe/probe-cause.ts';
+import { olderFunctionProblem } from '../pods/older-peers.ts';
 import { type OutageRisks, outageRisksIn } from '../render/outage-risks.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
@@ -29,7 +31,6 @@ import type { ObservedClusterState } from './cluster-state.ts';
 import { type Drift, driftOf } from './drift.ts';
 import { readMissedRules } from './hand-written.ts';
 import { readLeftoverProblem } from './leftover-manager.ts';
-import { type FormatQuestion, olderFunctionProblem } from './older-function.ts';
 import { hasOldWebhooks } from './older-webhooks.ts';
 import { type SourceReaders, sourceReadersOf } from './source-problems.ts';
 
@@ -44,7 +45,7 @@ export interface StateRequest {
   /** Why the function says that its last check of the store failed for this cluster. */
   readonly functionFailure?: string | undefined;
   /** Asks for the newest store format that the function reads. All clusters of a command share the answer. */
-  readonly functionFormat: FormatQuestion['functionFormat'];
+  readonly functionFormat: () => Promise<FunctionAnswer>;
 }
 
 const APPLY_FILES = 'commit its newest files, and let Flux or Argo CD apply them';
@@ -97,7 +98,7 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Ob
       drift,
       missedRules: await readMissedRules(fleet, state),
       leftoverProblem: await readLeftoverProblem(fleet, state),
-      olderFunction: await readOlderFunction(fleet, request, observed),
+      olderFunction: await readOlderFunction(request),
       sourceReaders: await readSourceReaders(fleet, state),
       newest,
       areNativeCopiesDue: areCopiesDue,
@@ -277,10 +278,9 @@ export function lastRouting(name: string, cluster: Cluster): string | undefined 
   return newest?.exportedAt ? newest.routing : connectionOf(name, cluster).record.applied;
 }
 
-function readOlderFunction(fleet: Fleet, request: StateRequest, observed: Observation): Promise<string | undefined> {
-  const installed = observed.installed?.routings ?? [lastRouting(request.name, request.cluster)];
-  const routings = installed.filter((id) => id !== undefined);
-  return olderFunctionProblem(fleet, { ...request, observed, routings });
+async function readOlderFunction({ name, cluster, functionFormat }: StateRequest): Promise<string | undefined> {
+  const callsFunction = connectionOf(name, cluster).service === undefined;
+  return callsFunction ? olderFunctionProblem(await functionFormat()) : undefined;
 }
 
 /**

@@ -9,7 +9,6 @@ import { endRotation, keepNewestToken } from '../deliver/record.ts';
 import { existingChannel } from '../documents/channels.ts';
 import { existingCluster, readCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declarationOf, declaredIn } from '../documents/connection.ts';
-import { formatForSettings, requireDeployed } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 import { connectCommand, deliverFix } from '../hints.ts';
 import { handWrittenIn } from '../objects/hand-written.ts';
@@ -71,7 +70,6 @@ async function connect(
   const formerView = before && (await readWantedView(fleet, name, before));
   const channelName = settings.channel ?? fleet.project.channel;
   if (before && !options.rotates) await relabel(fleet, name, before, channelName);
-  if (guardStops('readableFormat', 'connect')) await requireDeployed(fleet, formatForSettings(fleet.project, settings));
 
   const { channel } = await existingChannel(fleet.store, channelName);
   if (before?.channel !== channelName) await checkChannelKey(fleet, 'connect', name, channelName);

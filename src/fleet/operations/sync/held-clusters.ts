@@ -12,7 +12,7 @@
  *   what that means for a sync. Later syncs see the first case.
  */
 import type { DeclaredCluster, Project } from '#fleet/project';
-import { bundleFormatOf, type Channel, type Cluster, channelFormatOf, readChannel } from '#runtime/bundle';
+import { bundleFormatOf, type Channel, type Cluster, readChannel } from '#runtime/bundle';
 import { isHoldingChannel } from '../documents/channels.ts';
 import { declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
@@ -74,7 +74,7 @@ export async function withReadableChannel(
 
   const wanted = settings.channel ?? fleet.project.channel;
   const found = await readChannel(fleet.store, wanted);
-  const reader = found && (await olderReaderIn(fleet, name, cluster, channelFormatOf(found.channel)));
+  const reader = found && (await olderReaderIn(fleet, name, cluster, found.channel.bundleFormat ?? 0));
   if (!reader) return settings;
 
   fleet.notify(heldText(reader, wanted));
@@ -116,7 +116,7 @@ async function formatAfterSync({ project, store }: Fleet, request: SyncJob, name
   // As in `planChannels`, the policies go to the project's channel, and to channels that do not exist yet.
   const getsPolicies = !request.keepsChannels && (name === project.channel || !found);
 
-  const presentFormat = found ? channelFormatOf(found.channel) : 0;
+  const presentFormat = found?.channel.bundleFormat ?? 0;
   const publishedFormat = getsPolicies ? bundleFormatOf(request.compiled) : 0;
   return Math.max(presentFormat, publishedFormat);
 }

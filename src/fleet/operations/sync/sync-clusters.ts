@@ -151,11 +151,11 @@ async function clusterResult(
   { plan, actions, denied, ...outcome }: DeliveryResult,
 ): Promise<ClusterResult> {
   const {
-    request: { name, joinFailure },
+    request: { name },
     document,
     served,
     waitsFor,
-    obstacle = joinFailure,
+    obstacle,
   } = plan;
   const newerVersion = newerVersionWarnings(document.kubernetes).map(
     (message): Diagnostic => ({ severity: 'warning', code: 'newer-kubernetes', message }),

@@ -1,10 +1,10 @@
 /** Makes the fleet match the repository: publishes the policies, then brings each declared cluster to its channel. */
 
 import { deliveryTo, hasAccess, modeOf } from '#fleet/project';
-import { type Channel, channelKey, clusterKey, FIRST_FORMAT, readChannel } from '#runtime/bundle';
+import { type Channel, channelKey, clusterKey, readChannel } from '#runtime/bundle';
 import type { Transition } from '../audit/audit-views.ts';
 import { readClusters } from '../documents/clusters.ts';
-import { askFunction, formatForSettings, requireDeployed } from '../documents/deployed.ts';
+import { askFunction } from '../documents/deployed.ts';
 import { Overtaken } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { adoptCommand, rolesCommand } from '../hints.ts';
@@ -62,10 +62,7 @@ const LACKS_RIGHTS = `this account lacks rights that the sync needs, so nothing 
 export function syncFleet(fleet: Fleet, { out, ...request }: SyncRequest): Promise<SyncResult> {
   const job = { ...request, delivery: deliveryTo(out) };
   const write = { way: syncWayOf(job), command: 'sync', replaces: syncedDocuments(fleet), isDryRun: job.isDryRun };
-  // Without an image, a sync deploys no Pod. One for some clusters can still sign the channel of the others.
-  const upgradesAll = fleet.project.image !== undefined && !job.selector && !job.only;
-  const upgrades = upgradesAll ? Object.keys(fleet.project.clusters) : [];
-  return throughGate(fleet, { ...write, upgrades }, (leasedFleet) => sync(leasedFleet, job));
+  return throughGate(fleet, write, (leasedFleet) => sync(leasedFleet, job));
 }
 
 /** Returns the keys in the store of the documents that a sync may replace: the declared clusters and their channels. */
@@ -158,8 +155,6 @@ async function checkFleet(fleet: Fleet, request: SyncJob, { selected }: ClusterS
   const allowStale = request.allowStale || !guardStops('commitOrder', way);
   const commit = await requirePublishedCommit(fleet, project.channel, allowStale);
 
-  const format = Math.max(0, ...selected.map(([, settings]) => formatForSettings(project, settings)));
-  if (guardStops('readableFormat', way)) await requireDeployed(fleet, format);
   await requireSourceAddress(fleet, selected);
   return commit;
 }
@@ -187,7 +182,8 @@ async function clusterRequests(
   { selected }: ClusterSelection,
   skippedNames: readonly string[],
 ): Promise<readonly ClusterRequest[]> {
-  const hasStoreRoutes = hasAccess(delivery) && fleet.project.image !== undefined && (await offersStoreRoutes(fleet));
+  const deploysPods = hasAccess(delivery) && fleet.project.image !== undefined;
+  const hasStoreRoutes = deploysPods && (await askFunction(fleet)).kind === 'answered';
 
   return selected
     .filter(([name]) => !skippedNames.includes(name))
@@ -200,12 +196,6 @@ async function clusterRequests(
       takesOver,
       hasStoreRoutes,
     }));
-}
-
-/** Whether clusters can reach the store through the function. One that does not answer counts as too old for that. */
-async function offersStoreRoutes(fleet: Fleet): Promise<boolean> {
-  const answer = await askFunction(fleet);
-  return answer.kind === 'answered' && answer.format >= FIRST_FORMAT.clusterKeys;
 }
 
 /** Throws `Overtaken` if the lease is lost or a channel has moved, because then the probes prove nothing. */

@@ -3,12 +3,9 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { readArguments } from '#apps/cli/arguments.ts';
 import { openPublishableFile } from '#apps/cli/bundle-file.ts';
-import { readGivenBundle } from '#apps/cli/fleet/given-bundle.ts';
 import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { createWorld } from '../../../fleet/operations/world.ts';
-import { testIo } from '../../../support/fake-io.ts';
 import { policy } from '../../../support/fixtures/manifests.ts';
 import { runPostern } from '../../../support/run-postern.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -89,13 +86,6 @@ it('a policy that refuses every request stops a bundle, but not a shadow, a flag
   expect((await run('publish', file, '--shadow')).code).toBe(0);
   expect((await run('publish', file, '--allow-failing')).code).toBe(0);
   expect((await (await openProject(failing)).run('publish')).code).toBe(0);
-});
-
-it('a format that the function does not read is refused before the lease is taken', async () => {
-  const { file } = await openProject(policy('maps', 'true', { clusters: 'env=prod' }));
-  const fleet = (await createWorld()).fleet({ call: async () => ({ status: 200, text: '{"documents":1}' }) });
-
-  await expect(readGivenBundle(fleet, readArguments([file], {}), () => {}, testIo())).rejects.toThrow('deploy first');
 });
 
 it('warns of the help and the severities that only a publication of the sources adds', async () => {

@@ -146,10 +146,9 @@ describe('the entries', () => {
     patching(`${start}c`, POOL),
   ];
 
-  it('are split only with the setting, and for a function that knows ranges', () => {
+  it('are split only with the setting', () => {
     expect(callsOf(around('zone.z-'))).toBe('zone.z-a | zone.z-b | zone.z-c');
     expect(callsOf(around(''), {})).toBe('a c | b');
-    expect(callsOf(around(''), { ...FIRST, lacksNameRanges: true })).toBe('a c | b');
   });
 
   it('are not split by a name that no webhook can have, and still cover their policies', () => {

@@ -3,7 +3,6 @@
 import { gunzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterError } from '#cluster-client';
-import { errorOfKubectl } from '#cluster-client/cluster-error.ts';
 import { sendFacts } from '#fleet/operations';
 import { lookupChecks } from '#fleet/operations/health/lookup-checks.ts';
 import { factsKey } from '#runtime/bundle';
@@ -215,40 +214,25 @@ describe('API Priority and Fairness', () => {
     await world.connect('prod', { facts: 'live' });
     expect(installed()).toEqual([]);
   });
+});
 
-  it('roles that lack the right get a warning, and other failures stop the sync', async () => {
-    await world.publish([FROZEN]);
+it.each(['ResourceQuota', 'FlowSchema'])(
+  'without the right to a %s, a sync stops and says how to get it',
+  async (refused) => {
+    Object.assign(world.project, { image: 'postern:1', store: 's3://bundles' });
+    world.project.clusters = { prod: { sender: true, facts: 'snapshot' } };
     const { get } = prod.client;
-    const connectWith = (message) => {
-      const isRefused = (references) => references.some(({ kind }) => kind === 'FlowSchema');
-      prod.client.get = (references) =>
-        isRefused(references) ? Promise.reject(errorOfKubectl(message, 'prod')) : get(references);
-      return world.connect('prod', { facts: 'live' });
-    };
-    await expect(connectWith('connection refused')).rejects.toThrow('refused');
-    expect((await connectWith('flowschemas "postern-facts" is forbidden')).plan.diagnostics).toMatchObject([
-      { code: 'flow-schema' },
-    ]);
-    expect(installed()).toEqual([]);
-  });
-});
+    prod.client.get = (references) =>
+      references.some(({ kind }) => kind === refused)
+        ? Promise.reject(new ClusterError('forbidden', 'no'))
+        : get(references);
 
-it('with roles that may not manage the quota, the sender runs without a priority class', async () => {
-  Object.assign(world.project, { image: 'postern:1', store: 's3://bundles', clusters: { prod: { sender: true } } });
-  const { get } = prod.client;
-  const sync = async () => {
-    const [{ diagnostics, failure }] = (await world.sync([policy('maps')])).clusters;
-    const { priorityClassName } = prod.objects.get('Deployment postern/postern-facts').spec.template.spec;
-    return [failure, diagnostics.map(({ code }) => code), priorityClassName];
-  };
-  prod.client.get = (references) =>
-    references.some(({ kind }) => kind === 'ResourceQuota')
-      ? Promise.reject(new ClusterError('forbidden', 'no'))
-      : get(references);
-  expect(await sync()).toEqual([undefined, ['pod-rights'], undefined]);
-  prod.client.get = get;
-  expect(await sync()).toEqual([undefined, [], 'system-cluster-critical']);
-});
+    const { clusters } = await world.sync([FROZEN]);
+
+    expect(clusters[0].failure).toContain('--roles sync');
+    expect(await world.bucket.list('channels/')).toEqual([]);
+  },
+);
 
 it('a looked-up resource that the cluster does not serve is named', async () => {
   const list = async ({ resource }) =>

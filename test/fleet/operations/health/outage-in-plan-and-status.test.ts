@@ -207,8 +207,6 @@ it('a long list of names is cut for people, and whole for programs', async () =>
 });
 
 describe('a function that was rolled back', () => {
-  const POOL = add('/data/pool', "'x'");
-  const WITH_RANGES = [patching('a', POOL), patching('b', POOL, inEnv('prod')), patching('c', POOL)];
   const suspend = async (world, name) => {
     await suspendPolicy(world.fleet(), new Map([['prod', await readCluster(world.store, 'prod')]]), name, 3_600_000);
     world.tick();
@@ -219,39 +217,33 @@ describe('a function that was rolled back', () => {
     return world.fleet({ call: (path, options) => (path === '/formats' ? answer : call(path, options)) });
   };
 
-  it('fails `status` and `doctor` if it misreads the webhooks', async () => {
-    const { world, status } = await synced(WITH_RANGES, { mutateFirst: true });
-    const reason = expect.stringContaining('the function is older than 0.8.0, so it runs some mutations twice: deploy');
+  it('fails `status` and `doctor` if its format is too old', async () => {
+    const { world, status } = await synced([policy('strict')], {});
+    const reason = expect.stringMatching(/the function is older than 0.14.0.*: deploy/);
 
-    expect(await status(withFormat(world, 9))).toMatchObject({ state: 'enforcing' });
-    expect(await status(withFormat(world, 8))).toMatchObject({ state: 'failing', reason });
-    const [{ findings }] = (await diagnose(withFormat(world, 8), 'prod')).clusters;
+    expect(await status(withFormat(world, 11))).toMatchObject({ state: 'enforcing' });
+    expect(await status(withFormat(world, 10))).toMatchObject({ state: 'failing', reason });
+    const [{ findings }] = (await diagnose(withFormat(world, 10), 'prod')).clusters;
     expect(findings).toContainEqual({ check: 'probe', result: 'failed', message: reason });
   });
 
-  it('is fine until a policy is suspended, and again after that', async () => {
-    const { world, status } = await synced([policy('strict')], {});
-    expect(await status(withFormat(world, 8))).toMatchObject({ state: 'enforcing' });
-
-    await suspend(world, 'strict');
-    expect((await status(withFormat(world, 8))).reason).toContain('ignores the suspension of strict');
-
-    world.tick(3601);
-    expect(await status(withFormat(world, 8))).toMatchObject({ state: 'enforcing' });
-  });
-
   it.each([
-    [{ server: 9 }, false],
-    [{ server: 8 }, true],
-    [{ server: 'unstated' }, true],
-    [{ sender: 7, server: 'unstated' }, false],
-  ])('behind a Service, a report with %j tells that', async (formats, isNamed) => {
-    const fleet = await exportedFleet({ prod: { mutateFirst: true, sender: true, service: 'system/postern' } });
+    [{ server: 11, sender: 11 }, undefined],
+    [{ server: 10 }, 'the server system/postern is older'],
+    [{ server: 'unstated' }, 'the server system/postern is older'],
+    [{ sender: 10 }, 'its sender is older'],
+  ])('behind a Service, a report with %j gets a warning from `status` and from a sync: %s', async (formats, text) => {
+    const fleet = await exportedFleet({ prod: { sender: true, service: 'system/postern' } });
     await fleet.join();
-    await fleet.sync(WITH_RANGES);
+    await fleet.sync([policy('strict')]);
     await fleet.reportFormats(formats);
 
-    expect(/the server system\/postern is older/.test((await fleet.status()).reason)).toBe(isNamed);
+    const { state, olderPods: reason = '' } = await fleet.status();
+    const { failure, diagnostics } = await fleet.sync([policy('strict')]);
+
+    expect(/^.* is older/.exec(reason)?.[0]).toBe(text);
+    expect([state, failure]).toEqual(['enforcing', undefined]);
+    expect(diagnostics.filter(({ code }) => code === 'older-pods')).toMatchObject(text ? [{ message: reason }] : []);
   });
 
   it('a suspended binding is not said to deny', async () => {

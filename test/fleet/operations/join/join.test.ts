@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { diagnose, fleetStatus, rotateToken, syncFleet } from '#fleet/operations';
 import { secretField } from '#fleet/operations/objects/token-secret.ts';
-import { clusterFormatOf, createSigningKey, readSigningKey, signedStore } from '#runtime/bundle';
+import { createSigningKey, readSigningKey, signedStore } from '#runtime/bundle';
 import { build, namespace, policy } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet } from '../exported-fleet.ts';
 
@@ -99,13 +99,6 @@ it.each([
   await expect(act()).rejects.toThrow(message);
 });
 
-it('a function that does not read format 5 gets no such document', async () => {
-  await fleet.join();
-  const call = async () => ({ status: 200, text: '{"documents":4}' });
-  expect((await fleet.sync([MAPS], {}, { call })).failure).toContain('deploy first');
-  expect(await fleet.document()).toBeUndefined();
-});
-
 it('a wrong address gets no files, although the command does not know the token', async () => {
   await fleet.join();
   fleet.world.app = undefined;
@@ -155,7 +148,7 @@ it('a sender that a sync with access deploys needs no join to do without the buc
   expect((await fleet.world.sync([MAPS])).clusters[0].actions).toContain(
     'store of the sender: the function to the bucket',
   );
-  expect(clusterFormatOf(await fleet.document())).toBeLessThan(5);
+  expect(await fleet.document()).not.toHaveProperty('keys');
 });
 
 it('a cluster that was removed from Git leaves status and doctor green', async () => {
@@ -329,11 +322,8 @@ describe('a cluster with derived credentials', () => {
     await fleet.apply();
   });
 
-  it('moves over without a gap, and only once its sender reads the new format', async () => {
+  it('moves over without a gap', async () => {
     expect((await fleet.join()).objects).toEqual([]);
-    expect((await fleet.sync([MAPS])).waiting).toContain('an `image` of this version');
-    expect(clusterFormatOf(await fleet.document())).toBeLessThan(5);
-    await fleet.deliver();
     expect((await fleet.sync([MAPS])).actions).toContain('store of the sender: the bucket to the function');
     // The old Pod still runs, with the bucket.
     await fleet.report();
@@ -342,15 +332,14 @@ describe('a cluster with derived credentials', () => {
     expect(await fleet.textOf('facts.yaml')).not.toContain('postern-store');
   });
 
-  it('gets other changes while its join waits for a newer function', async () => {
+  it('joins, and gets other changes, while the function does not answer', async () => {
     await fleet.report();
     await fleet.join();
     fleet.declare({ timeoutSeconds: 7 });
-    const call = (path, ...rest) =>
-      path === '/formats' ? { status: 200, text: '{"documents":4}' } : fleet.ci().call(path, ...rest);
-    expect((await fleet.sync([MAPS], {}, { call })).failure).toContain('deploy first');
+    const call = () => Promise.reject(new Error('connection refused'));
+    expect((await fleet.sync([MAPS], {}, { call })).failure).toContain('the changes were delivered');
     expect(await fleet.textOf('webhooks.yaml')).toContain('timeoutSeconds: 7');
-    expect(clusterFormatOf(await fleet.document())).toBeLessThan(5);
+    expect(await fleet.document()).toHaveProperty('keys');
   });
 
   it('is refused under another name', async () => {

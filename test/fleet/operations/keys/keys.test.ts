@@ -289,7 +289,7 @@ describe('the gate', () => {
     });
 
     it('goes on if the function does not list its keys', async () => {
-      await move(answeringFormats(world, { documents: 10 }));
+      await move(answeringFormats(world, { documents: 11 }));
 
       expect((await readCluster(world.store, 'prod')).channel).toBe('next');
     });

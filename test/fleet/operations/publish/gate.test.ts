@@ -18,8 +18,8 @@ beforeEach(async () => {
 describe('a write with a new key', () => {
   it.each([
     { function: 'is down', answer: () => DOWN, warnings: [/is new.*connection refused.*POSTERN_PUBLIC_KEYS/] },
-    { function: 'is too old to list its keys', answer: () => ({ documents: 10 }), warnings: [/is new.*too old/] },
-    { function: 'trusts both keys', answer: (keys) => ({ documents: 10, keys }), warnings: [] },
+    { function: 'lists no keys', answer: () => ({ documents: 11 }), warnings: [/is new.*no keys/] },
+    { function: 'trusts both keys', answer: (keys) => ({ documents: 11, keys }), warnings: [] },
   ])('goes on if the function $function', async ({ answer, warnings }) => {
     const machine = await withNewKey(world);
     const fleet = world.fleet({ ...machine, ...answeringFormats(world, answer(machine.project.publicKeys)) });
@@ -82,7 +82,7 @@ describe('after a write', () => {
 
   it.each([
     { function: 'is down', answer: DOWN },
-    { function: 'is of the last release', answer: { documents: 10 } },
+    { function: 'is of the last release', answer: { documents: 11 } },
     { function: 'reads just this format', answer: { documents: 8 } },
   ])('nothing is held against a function that $function', async ({ answer }) => {
     expect(await checkAfterWrite(world.fleet(answeringFormats(world, answer)), 'publish', { format: 8 })).toEqual({});

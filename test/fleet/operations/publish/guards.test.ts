@@ -14,16 +14,9 @@ import {
 import { GUARDS } from '#fleet/operations/publish/guards.ts';
 import { createSealingKey, toBytes } from '#runtime/bundle';
 import { pushSnapshot } from '#sender';
-import { build, exception, mutation, NOT_BAD, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { build, NOT_BAD, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
 import { createWorld } from '../world.ts';
-import {
-  answeringFormats,
-  atCommit,
-  bundleWithIsMask,
-  documentsIn,
-  readingOtherStore,
-  withNewKey,
-} from './machines.ts';
+import { answeringFormats, atCommit, documentsIn, readingOtherStore, withNewKey } from './machines.ts';
 
 const MAPS = policy('maps', `${NOT_BAD} && namespaceObject != null`);
 const EXTRA = policy('extra');
@@ -93,20 +86,7 @@ const relabel = (world) => {
  */
 const FAULTS = {
   trustedKey: { says: /does not trust the signing key.*POSTERN_PUBLIC_KEYS and deploy/, arrange: withNewKey },
-  readableFormat: {
-    says: /deploy first|cannot read them/,
-    next: [MAPS, mutation('mark'), exception('legacy', { mutations: ['mark'], expires: '2099-01-01' })],
-    arrange: (world) => answeringFormats(world, { documents: 1 }),
-    // A candidate has raised the channel's format already. What is left to check is a CEL function that is new.
-    for: {
-      promoteCandidate: {
-        async arrange(world) {
-          await world.move({ kind: 'publish', bundle: await bundleWithIsMask([MAPS]), candidate: { shadow: true } });
-          return answeringFormats(world, { documents: 10 });
-        },
-      },
-    },
-  },
+  readableFormat: { says: /deploy first/, arrange: (world) => answeringFormats(world, { documents: 10 }) },
   sameStore: { says: /reads another store/, arrange: readingOtherStore },
   readableSecrets: {
     says: /cannot decide login with this snapshot.*`sealingKey`/,
@@ -248,6 +228,6 @@ describe.each(Object.entries(GUARDS))('the guard %s', (guard, cells) => {
   });
 });
 
-it('no guard keeps a rollback from writing', () => {
-  expect(Object.values(GUARDS).map(({ rollback }) => rollback)).not.toContain('stop');
+it('only a function that could not read it keeps a rollback from writing', () => {
+  expect(Object.keys(GUARDS).filter((guard) => GUARDS[guard].rollback === 'stop')).toEqual(['readableFormat']);
 });

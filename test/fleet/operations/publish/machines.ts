@@ -1,7 +1,6 @@
 /** What the tests of the guards share. Most of it are unusual machines and functions, as changes to a world's `Fleet`. */
-import { createSigningKey, encodeBundle, readSigningKey, signedStore, withHead } from '#runtime/bundle';
+import { createSigningKey, readSigningKey, signedStore, withHead } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
-import { compile, policy } from '../../../support/fixtures/manifests.ts';
 
 /** A machine with a new signing key. Its postern.yaml has both keys, and the function only the old one. */
 export async function withNewKey(world) {
@@ -54,10 +53,4 @@ export function atCommit(...commits) {
 export async function documentsIn({ bucket }, folders = ['channels/', 'clusters/', 'facts/']) {
   const keys = (await Promise.all(folders.map((folder) => bucket.list(folder)))).flat();
   return Promise.all(keys.map(async (key) => `${key} ${(await bucket.get(key)).etag}`));
-}
-
-/** A bundle with these policies, and one that calls `isMask`, which functions before 0.9.0 lack. */
-export function bundleWithIsMask(manifests = []) {
-  const withMask = policy('mask', "cidr('10.0.0.0/8').isMask()");
-  return encodeBundle({ compiled: compile([...manifests, withMask], { kubernetes: '1.38' }) });
 }

@@ -1,14 +1,12 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { makeMove } from '#fleet/operations';
 import { readChannel } from '#runtime/bundle';
-import { build, exception, mutation, policy } from '../../../support/fixtures/manifests.ts';
+import { build, policy } from '../../../support/fixtures/manifests.ts';
 import { createWorld } from '../world.ts';
 import { answeringFormats, atCommit, documentsIn, withNewKey } from './machines.ts';
 
 const MAPS = policy('maps');
 const MORE = [MAPS, policy('extra')];
-/** An exception from a mutation needs store format 8. */
-const NEWER = [MAPS, mutation('mark'), exception('legacy', { mutations: ['mark'], expires: '2099-01-01' })];
 
 let world: Awaited<ReturnType<typeof createWorld>>;
 beforeEach(async () => {
@@ -22,41 +20,30 @@ const publish = async (machine, manifests, more, options) =>
   move(machine, { kind: 'publish', ...(await build(manifests)), ...more }, options);
 
 describe('a rollback', () => {
-  it('has written before it asks the function, also if it raises the format again', async () => {
-    await world.publish(NEWER);
-    await world.publish([MAPS]);
-    const revisionsWhenAsked = [];
-    const call = async () => {
-      revisionsWhenAsked.push((await stable()).revision);
+  it('waits only a second for a function that hangs, before it writes', async () => {
+    for (const manifests of [[MAPS], MORE]) await world.publish(manifests);
+    const waits = [];
+    const call = async (_, { timeoutMs }) => {
+      if ((await stable()).revision === 2) waits.push(timeoutMs);
       throw new Error('no answer in time');
     };
 
     await move({ call }, { kind: 'rollback' });
 
-    expect(revisionsWhenAsked).toEqual([3]);
+    expect([waits, (await stable()).revision]).toEqual([[1_000], 3]);
   });
 
-  it.each([
-    {
-      fault: 'a distrusted key',
-      machine: withNewKey,
-      fix: '`postern rollback stable --to 1` with a key that it trusts',
-    },
-    {
-      fault: 'an older function',
-      machine: () => answeringFormats(world, { documents: 7 }),
-      fix: 'undo this rollback with `postern rollback stable --to 2`',
-    },
-  ])('with $fault fails, and says how to recover', async ({ machine, fix }) => {
-    await world.publish(NEWER);
-    await world.publish([MAPS]);
+  it('with a distrusted key fails, and says how to recover', async () => {
+    for (const manifests of [[MAPS], MORE]) await world.publish(manifests);
 
-    await expect(move(await machine(world), { kind: 'rollback' })).rejects.toThrow(fix);
+    await expect(move(await withNewKey(world), { kind: 'rollback' })).rejects.toThrow(
+      '`postern rollback stable --to 1` with a key that it trusts',
+    );
   });
 
   it.each([
     { key: 'a new key', function: 'is down', answer: new Error('refused'), warnings: [/is new.*refused.*503/] },
-    { key: 'a new key', function: 'lists no keys', answer: { documents: 10 }, warnings: [/is new.*too old.*503/] },
+    { key: 'a new key', function: 'lists no keys', answer: { documents: 11 }, warnings: [/is new.*no keys.*503/] },
     { key: 'the same key', function: 'is down', answer: new Error('refused'), warnings: [] },
   ])('with $key, while the function $function, warns of $warnings', async ({ key, answer, warnings }) => {
     for (const manifests of [[MAPS], MORE]) await world.publish(manifests);
@@ -66,15 +53,6 @@ describe('a rollback', () => {
     await move(machine, { kind: 'rollback' }, { warn: (text) => printed.push(text) });
 
     expect(printed).toEqual(warnings.map((text) => expect.stringMatching(text)));
-  });
-
-  it('that the function cannot read is undone by the printed command', async () => {
-    await world.publish(NEWER);
-    await world.publish([MAPS]);
-    const older = answeringFormats(world, { documents: 7 });
-    await move(older, { kind: 'rollback' }).catch(() => undefined);
-
-    expect((await move(older, { kind: 'rollback', to: 2 })).channel).not.toHaveProperty('bundleFormat');
   });
 
   it.each([

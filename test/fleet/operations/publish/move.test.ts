@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { applyMove, changeCluster, connectCluster, planMove } from '#fleet/operations';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
-import { bundleKey, channelFormatOf, publish, readChannel, routingKey } from '#runtime/bundle';
+import { bundleKey, publish, readChannel, routingKey } from '#runtime/bundle';
 import {
   build,
   inEnv,
@@ -313,7 +313,7 @@ describe('a store of the first release', () => {
   const EDITED = policy('maps', 'true', inEnv('prod'));
   const WIDE = policy('maps', NOT_BAD, inEnv('prod', 'dev'));
 
-  async function withFunction(documents) {
+  async function firstStore() {
     world = await createWorld();
     await publish(world.store, 'stable', (await build([NARROW])).bundle, '2026-01-01T00:00:00Z');
     await changeCluster(world.store, 'prod', undefined, {
@@ -321,43 +321,26 @@ describe('a store of the first release', () => {
       tokens: [tokenDigest('old')],
       connection: {},
     });
-    world.app = { fetch: () => Response.json({ documents }) };
   }
 
-  it.each([
-    { documents: 1, change: 'an expression', manifests: [EDITED], outcome: 1 },
-    { documents: 1, change: 'its matching', manifests: [WIDE], outcome: 'deploy first' },
-    { documents: 2, change: 'its matching', manifests: [WIDE], outcome: 2 },
-    { documents: 2, change: 'labels', manifests: [NARROW], labels: { env: 'prod' }, outcome: 'deploy first' },
-    { documents: 10, change: 'an expression', manifests: [EDITED], outcome: 3 },
-  ])(
-    'with a function of format $documents, a change of $change gives: $outcome',
-    async ({ documents, manifests, labels, outcome }) => {
-      await withFunction(documents);
-      world.project.clusters.prod = { labels };
+  it('gets pins and labels with its next revision', async () => {
+    await firstStore();
+    world.project.clusters.prod = { labels: { env: 'prod' } };
 
-      const written = await world.publish(manifests).then(
-        ({ channel }) => channelFormatOf(channel),
-        ({ message }) => message.split(/[,:]/)[0],
-      );
-
-      expect(written).toBe(outcome);
-    },
-  );
-
-  it('keeps its format in a rollback that needs no pins', async () => {
-    await withFunction(1);
-    await world.publish([EDITED]);
-
-    expect(channelFormatOf((await world.move({ kind: 'rollback' })).channel)).toBe(1);
+    expect((await world.publish([EDITED])).channel).toMatchObject({
+      pins: [{ clusters: ['prod'], legacy: true, revision: 2 }],
+      labels: [{ cluster: 'prod', labels: { env: 'prod' } }],
+    });
   });
 
-  it('gets the pins that a rollback needs, without an answer of the function', async () => {
-    await withFunction(1);
-    const wide = await build([WIDE]);
-    await publish(world.store, 'stable', wide.bundle, '2026-01-02T00:00:00Z');
+  it('gets pins in a rollback, without an answer of the function', async () => {
+    await firstStore();
+    await publish(world.store, 'stable', (await build([WIDE])).bundle, '2026-01-02T00:00:00Z');
     world.app = undefined;
 
-    expect(channelFormatOf((await world.move({ kind: 'rollback' })).channel)).toBe(2);
+    expect((await world.move({ kind: 'rollback' })).channel).toMatchObject({
+      restored: 1,
+      pins: [{ clusters: ['prod'], legacy: true }],
+    });
   });
 });

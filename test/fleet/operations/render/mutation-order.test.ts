@@ -2,23 +2,12 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { ClusterError } from '#cluster-client';
-import {
-  diagnose,
-  disconnectCluster,
-  fleetStatus,
-  suspendCluster,
-  syncFleet,
-  uninstallCluster,
-} from '#fleet/operations';
+import { diagnose, disconnectCluster, fleetStatus, suspendCluster, uninstallCluster } from '#fleet/operations';
 import { readReport } from '#fleet/operations/documents/reports.ts';
 import { placeholderWarnings } from '#fleet/operations/objects/neighbours.ts';
-import { probeKey } from '#runtime/bundle';
-import { senderReportText } from '#runtime/report-schemas';
-import { replaceReport } from '#sender/replace-report.ts';
 import { shipped } from '../../../cluster/order/scenes.ts';
 import {
   add,
-  build,
   compile,
   exception,
   inEnv,
@@ -232,62 +221,6 @@ describe("postern's own order", () => {
       expect(created.object.data).toEqual({ own: 'x', pool: 'x' });
     },
   );
-
-  it('a function of 0.7.0 gets no ranges of names, which it would run twice', async () => {
-    const { world, prod } = await running(STEPS);
-    world.project.mutateFirst = true;
-    const { call } = world.fleet();
-    const older = async (path, options) =>
-      path === '/formats' ? { status: 200, text: '{"documents": 8}' } : call(path, options);
-
-    const { clusters } = await syncFleet(world.fleet({ call: older }), await build(STEPS));
-    expect([clusters[0].failure, activeIn(prod)]).toEqual([expect.stringContaining('deploy first'), ['postern']]);
-  });
-
-  it('nor does a server of 0.7.0 behind a Service, which only the probe of a direct sync meets', async () => {
-    const world = await createWorld({ prod: { service: 'system/postern', mutateFirst: true } });
-    const prod = world.cluster('prod');
-    const serveFormat = (format) => {
-      prod.callService = async ({ path }, body) => {
-        const { status, text } = await world.fleet().call(path, { body });
-        return { status, text: text.replace(/probe: format=\d+/, `probe: format=${format}`) };
-      };
-    };
-
-    serveFormat(8);
-    const { clusters } = await world.sync(STEPS);
-    expect([clusters[0].failure, activeIn(prod)]).toEqual([expect.stringContaining('older than 0.8.0'), []]);
-
-    serveFormat(9);
-    expect([(await world.sync(STEPS)).clusters[0].failure, activeIn(prod)]).toEqual([undefined, ['0-postern']]);
-  });
-
-  it('nor does a local copy of 0.7.0, but its files are written', async () => {
-    const fleet = await joined(STEPS, { wantsLocalCopy: true });
-    fleet.declare({ mutateFirst: true });
-    const { proof, sender } = await readReport(fleet.world.store, 'prod', await fleet.document());
-    await replaceReport(
-      (await fleet.senderFleet()).store,
-      probeKey('prod'),
-      senderReportText({ proof, sender: { ...sender, format: 8 } }),
-    );
-
-    expect(warningsOf(await fleet.sync(STEPS), 'out-of-order')).toEqual([expect.stringContaining('sync again')]);
-    expect(await fleet.textOf('webhooks.yaml')).toContain('0-postern');
-    expect(await fleet.textOf('webhooks.yaml')).not.toContain('from-c');
-    await fleet.deliver();
-    await fleet.sync(STEPS);
-    expect(await fleet.textOf('webhooks.yaml')).toContain('from-c');
-  });
-
-  it('nor does a local copy that is too old to state its format', async () => {
-    const fleet = await joined(STEPS, { wantsLocalCopy: true });
-    fleet.declare({ mutateFirst: true });
-    await fleet.reportFormats({ server: 'unstated' });
-
-    await fleet.sync(STEPS);
-    expect(await fleet.textOf('webhooks.yaml')).not.toContain('from-c');
-  });
 });
 
 describe.each([

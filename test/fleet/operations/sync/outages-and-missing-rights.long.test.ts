@@ -7,7 +7,7 @@ import { ClusterError } from '#cluster-client';
 import { diagnose, fleetStatus, suspendExports, verifyStore } from '#fleet/operations';
 import { secretField } from '#fleet/operations/objects/token-secret.ts';
 import { parseProbeReport, probeWarnings } from '#runtime/admission';
-import { channelFormatOf, readChannel, readSigningKey, signedStore } from '#runtime/bundle';
+import { readSigningKey, signedStore } from '#runtime/bundle';
 import { sendProbe, sendStatus } from '#sender/send-probe.ts';
 import { testIo } from '../../../support/fake-io.ts';
 import { exception, NATIVE, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
@@ -239,33 +239,6 @@ it.each(['get', 'checkRights'])(
     expect(world.writes.slice(count)).toEqual([]);
   },
 );
-
-describe('going back to an older release', () => {
-  const format = async () => channelFormatOf((await readChannel(fleet.world.store, 'stable')).channel);
-
-  it('a rollback gives the channel the oldest format that holds it', async () => {
-    await fleet.sync([MAPS]);
-    await fleet.sync([MAPS, urgent(['ci-*'])]);
-    expect(await format()).toBe(4);
-    await fleet.world.move({ kind: 'rollback' });
-    expect(await format()).toBe(3);
-  });
-
-  it('a rollback that the function still cannot read says so', async () => {
-    await fleet.sync([MAPS, urgent(['ci-*'])]);
-    await fleet.sync([MAPS, urgent(['cd-*'])]);
-    fleet.world.app = { fetch: async () => Response.json({ documents: 3 }) };
-    await expect(fleet.world.move({ kind: 'rollback' })).rejects.toThrow('the function is older');
-  });
-
-  it('a pattern of namespaces is not in the field that an old sender reads', async () => {
-    fleet.declare({ excludedNamespaces: ['kube-system', 'def*'] });
-    await fleet.sync([MAPS]);
-    await fleet.deliver();
-    expect((await fleet.document()).connection.excludedNamespaces).toEqual(['kube-system']);
-    expect([await fleet.verdicts(), (await fleet.sync([MAPS])).actions]).toEqual([['admitted', 'admitted'], []]);
-  });
-});
 
 it('status takes a function for up although its front end answers /healthz with 404', async () => {
   await fleet.sync([MAPS]);
