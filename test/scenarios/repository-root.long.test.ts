@@ -316,7 +316,7 @@ describe('lint and compile', () => {
     'param.yaml': object('v1', 'Secret', '', 'name: limits, namespace: a'),
   };
   const other = object('v1', 'Secret', 'data: {a: yes}');
-  const files = { ...policies, ...CHART, ...OVERLAY, 'a.yaml': other, 'b.yaml': other, 'c.yaml': 'kind: [' };
+  const files = { ...policies, ...CHART, ...OVERLAY, 'a.yaml': other, 'b.yaml': other, 'c.yaml': 'kind: Pod' };
 
   it('pass over what no policy uses', async () => {
     const root = await repository(files);
@@ -496,14 +496,14 @@ describe('the labels of a namespace', () => {
   const WITH_NAMESPACE = { ...IN_BLOG, 'ns.yaml': object('v1', 'Namespace', '', 'name: blog, labels: {team: blog}') };
 
   it.each([
-    ['are assumed for a selector', IN_BLOG, selecting('team: blog'), 0, true],
-    ['are assumed for an expression', IN_BLOG, policy('!has(namespaceObject.metadata.labels.team)'), 0, true],
+    ['are asked for by a selector', IN_BLOG, selecting('team: blog'), 3, true],
+    ['are asked for by an expression', IN_BLOG, policy('!has(namespaceObject.metadata.labels.team)'), 3, true],
     ['are read from a file', WITH_NAMESPACE, selecting('team: blog'), 1, false],
     ['are not needed for its name', IN_BLOG, selecting('kubernetes.io/metadata.name: blog'), 1, false],
     ['are not needed for another kind', IN_BLOG, selecting('team: blog').replace('[pods]', '[services]'), 0, false],
   ])('%s', async (_, files, policies, expected, isSaid) => {
     const { code, text } = await check(files, policies);
-    expect([code, text.includes('assumed no labels on the namespace blog')]).toEqual([expected, isSaid]);
+    expect([code, text.includes('no file has the labels')]).toEqual([expected, isSaid]);
   });
 });
 

@@ -102,7 +102,8 @@ export interface Policies {
   /** Decides one manifest, with a program's own word for the operation. */
   decide(manifest: object, options: OwnOperation): Promise<Decision>;
   /**
-   * Decides one manifest: defaults, mutations, validations. A namespace that the sources lack is assumed to have no labels.
+   * Decides one manifest: defaults, mutations, validations. Throws `UndecidedError` if the verdict depends on a
+   * namespace that the sources lack.
    *
    * @example
    * ```ts

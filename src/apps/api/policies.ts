@@ -21,6 +21,7 @@ import { decide, decodeReview, type Engine, encodeReview, loadEngine, offlineIma
 import { answerFrom, FactError, type FactSource, type Snapshot } from '#runtime/facts';
 import type * as Api from './api.d.ts';
 import { encodeJson, readDecideInput, refuseUnknownField } from './input.ts';
+import { type FindNamespaceDoubt, namespaceDoubtFinder } from './missing-namespace.ts';
 
 export class UndecidedError extends Error {
   override readonly name = 'UndecidedError';
@@ -57,40 +58,48 @@ export const compile: typeof Api.compile = (sources, { kubernetes, cluster, labe
   if (!compiled || errors.length > 0) throw new InputError(errors.map(renderDiagnostic).join('\n'));
   if (compiled.validating.length + compiled.mutating.length === 0) throw new InputError('the sources have no policy');
   const simulation = simulate(compiled, [...documents.map(({ object }) => object), ...findLostNamespaces(ofYaml)]);
-  const engine = currentEngine(compiled, cluster, labels);
+  const view = currentView(compiled, cluster, labels);
   return {
     warnings: [...diagnostics, ...warnOfDrops(compiled, documents)].map(renderDiagnostic),
-    decide: async (object, options = {}) => decideManifest(engine(), simulation, readDecideInput(object, options)),
+    decide: async (object, options = {}) => decideManifest(view(), simulation, readDecideInput(object, options)),
     async review(body, phase) {
-      if (typeof body === 'string') return answerReview(engine(), simulation, body, phase);
-      if (body instanceof Uint8Array) return answerReview(engine(), simulation, new TextDecoder().decode(body), phase);
-      return JSON.parse(await answerReview(engine(), simulation, encodeJson(body), phase));
+      if (typeof body === 'string') return answerReview(view(), simulation, body, phase);
+      if (body instanceof Uint8Array) return answerReview(view(), simulation, new TextDecoder().decode(body), phase);
+      return JSON.parse(await answerReview(view(), simulation, encodeJson(body), phase));
     },
   };
 };
 
-/** The engine is loaded again when an exception expires. */
-function currentEngine(
+/** The policies as one cluster enforces them now. */
+interface LoadedView {
+  readonly engine: Engine;
+  readonly findNamespaceDoubt: FindNamespaceDoubt;
+  /** When an exception expires, in milliseconds since 1970. */
+  readonly until: number;
+}
+
+/** The view is loaded again when an exception expires. */
+function currentView(
   compiled: CompiledPolicies,
   cluster: string | undefined,
   labels: Api.CompileOptions['labels'],
-): () => Engine {
+): () => LoadedView {
   const { cluster: name } = parseCluster({ cluster, now: 0 });
   if (labels && name === undefined) throw new InputError('`labels` needs the name of the `cluster`');
   const declared = labels && name ? { [name]: { labels } } : {};
-  const load = (): { readonly engine: Engine; readonly until: number } => {
+  const load = (): LoadedView => {
     const view = clusterView(compiled, { cluster, declared, now: Date.now() });
-    return { engine: loadEngine(view), until: viewExpiresAt(view) };
+    return { engine: loadEngine(view), findNamespaceDoubt: namespaceDoubtFinder(view), until: viewExpiresAt(view) };
   };
   let loaded = load();
   return () => {
     if (Date.now() >= loaded.until) loaded = load();
-    return loaded.engine;
+    return loaded;
   };
 }
 
 async function decideManifest(
-  engine: Engine,
+  { engine, findNamespaceDoubt }: LoadedView,
   { kinds, snapshot }: Simulation,
   test: JsonObject,
 ): Promise<Api.Decision> {
@@ -101,6 +110,12 @@ async function decideManifest(
     const isDropped = snapshot.droppedNamespaces?.includes(submission.request.namespace ?? '');
     throw isDropped ? undecidedByInput(result.message) : new UndecidedError(result.message);
   }
+
+  const { request } = submission;
+  const lacksNamespace =
+    request.namespace && request.kind.kind !== 'Namespace' && !snapshot.namespaces?.has(request.namespace);
+  const doubt = lacksNamespace ? await findNamespaceDoubt(request, result, cluster) : undefined;
+  if (doubt) throw new UndecidedError(doubt);
 
   const { verdict, patch } = combinePhases(result);
   const { allowed, status, warnings } = verdict;
@@ -114,7 +129,12 @@ async function decideManifest(
   };
 }
 
-async function answerReview(engine: Engine, { snapshot }: Simulation, body: string, phase: string): Promise<string> {
+async function answerReview(
+  { engine }: LoadedView,
+  { snapshot }: Simulation,
+  body: string,
+  phase: string,
+): Promise<string> {
   if (phase !== 'mutate' && phase !== 'validate') throw new InputError('the phase must be `mutate` or `validate`');
   const review = decodeReview(body);
   if (!('request' in review)) throw new InputError(review.message);

@@ -13,12 +13,15 @@ import { nameWithPlace, skippedCount, skippedText } from './reports/text-report.
 import {
   exitCodeFor,
   formatFinding,
+  isFailure,
   isSkipped,
   type Judged,
   type ObjectToJudge,
   type ResultStatus,
   reportCopy,
+  resultStatus,
   type SkippedInput,
+  skipped,
 } from './results.ts';
 import type { Targets } from './targets.ts';
 
@@ -61,6 +64,7 @@ export async function comparePolicySets(
       assumptions.add(was.assumedNamespace ? was : now);
       if (answerLines(was).join('\n') !== answerLines(now).join('\n'))
         changes.push({ was: reportable(was, subject, before), now: reportable(now, subject, after) });
+      else if (resultStatus(now) === 'unchecked') skips.push(asUnchecked(now));
     }
   }
   assumptions.end();
@@ -69,6 +73,11 @@ export async function comparePolicySets(
   const statuses = new Set<ResultStatus>(skips.map(({ severity }) => severity));
   if (count > 0) statuses.add(changes.length > 0 ? 'denied' : 'allowed');
   return { changes, count, skips, exitCode: exitCodeFor(statuses) };
+}
+
+/** Two answers that lack the same fact look equal, although the sets can differ once it is known. */
+function asUnchecked({ name, subject, findings }: Judged): SkippedInput {
+  return skipped('unchecked', findings.filter(isFailure).map(formatFinding).join('; '), subject.place, name);
 }
 
 /**

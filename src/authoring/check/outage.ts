@@ -24,6 +24,7 @@ import {
   warningOnEveryMatch,
 } from './outage-causes.ts';
 import { json } from './reports/reports.ts';
+import { findingsText } from './reports/text-report.ts';
 import {
   exitCodeFor,
   isSkipped,
@@ -104,7 +105,7 @@ export async function findRefusals(
   const { compiled } = policies;
   const setup = await setupFor(targets, policies);
 
-  const silentJudge = (engine: Engine) => judgeFor(setup, () => undefined, { engine });
+  const silentJudge = (engine: Engine) => judgeFor(setup, () => undefined, { engine, hasOwnPolicies: true });
   const byFunction = judgeFor(setup, io.err);
   const { routing } = planRouting([compiled], options);
   // The address is never called: only the webhooks' rules, selectors and conditions are evaluated.
@@ -165,7 +166,9 @@ export async function findRefusals(
     const refusal = refusalAfterSync ?? refusalToday;
     if (!refusal) {
       const isUndecided = results.some((result) => resultStatus(result) === 'undecided');
-      statuses.add(isUndecided ? 'undecided' : 'allowed');
+      const lacksFacts = resultStatus(usual) === 'unchecked';
+      if (lacksFacts) io.err(findingsText(usual, { colours: io.errorColours }));
+      statuses.add(isUndecided || lacksFacts ? 'undecided' : 'allowed');
       continue;
     }
     statuses.add('denied');

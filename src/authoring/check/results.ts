@@ -80,14 +80,9 @@ export interface Judged {
   readonly isBootstrapped?: true;
   /** Set if nothing says the object's namespace, and the verdict can depend on it. */
   readonly assumedNamespace?: string;
-  /** Its namespace, if no file has that Namespace and the verdict can depend on its labels. */
-  readonly assumedUnlabelled?: string;
   /** A line for each reason why Pods of a custom workload were not checked. They do not change `result`. */
   readonly notes?: readonly string[];
-  /**
-   * A line for each param or looked-up object that was assumed not to exist, and for each warning that the API server
-   * would drop.
-   */
+  /** Lines for standard error, such as one for each warning that the API server would drop. */
   readonly hints?: readonly string[];
   /** Where the evaluation has failed. No report has them. */
   readonly errors?: readonly EvaluationError[];
@@ -132,11 +127,13 @@ export interface ObjectFinding extends Partial<Pick<Decision, 'binding' | 'check
    * Three of the actions are not violations.
    *
    * - `DependsOnWriter`: the check fails for a placeholder user, but could pass for the real user.
-   * - `NotChecked`: with `--missing-facts skip`, the verdict depends on what only the cluster has.
+   * - `NotChecked`: the verdict depends on what only the cluster has.
    * - `Excepted`: an imported PolicyException exempts the object. Only `Judged.excepted` has this action.
    */
   readonly action: Decision['action'] | 'Undecided' | 'DependsOnWriter' | 'NotChecked' | 'Excepted';
   readonly message: string;
+  /** With `NotChecked`: the missing fact could make the cluster deny the object. Not set with `--missing-facts`. */
+  readonly couldDeny?: true;
   /** Whether it is about the Pods that the object would create. */
   readonly isAboutPods: boolean;
   /** Set if it is about objects that a controller would create. It is their kind, such as `Pod` or `Job`. */
@@ -247,9 +244,9 @@ export function findingsAndExcepted({ findings, excepted = [] }: Judged): readon
   return [...findings, ...excepted];
 }
 
-/** Whether a finding keeps `check` from exiting with 0: it denies the request, or leaves it undecided. */
-export function isFailure({ action, ignored }: ObjectFinding): boolean {
-  return !ignored && (action === 'Deny' || action === 'Error' || action === 'Undecided');
+/** Whether a finding keeps `check` from exiting with 0: it denies the request, or could do so. */
+export function isFailure({ action, ignored, couldDeny }: ObjectFinding): boolean {
+  return couldDeny ?? (!ignored && (action === 'Deny' || action === 'Error' || action === 'Undecided'));
 }
 
 /**
@@ -272,7 +269,8 @@ export function formatObjectName(object: JsonObject): string {
 export type ResultStatus = Judged['result'] | SkippedInput['severity'];
 
 export function resultStatus(result: ObjectResult): ResultStatus {
-  return isSkipped(result) ? result.severity : result.result;
+  if (isSkipped(result)) return result.severity;
+  return result.result === 'not checked' && result.findings.some(isFailure) ? 'unchecked' : result.result;
 }
 
 /**
@@ -314,7 +312,7 @@ export function strongest(findings: readonly ObjectFinding[]): readonly ObjectFi
     const index = kept.findIndex(({ policy, message }) => policy === finding.policy && message === finding.message);
     const other = kept[index];
     if (!other) kept.push(finding);
-    else if (rank(finding) < rank(other)) kept[index] = finding;
+    else if (rank(finding) < rank(other) || (finding.couldDeny && other.action === 'NotChecked')) kept[index] = finding;
   }
   return kept;
 }

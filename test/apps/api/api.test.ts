@@ -237,3 +237,13 @@ it("a program's own subclasses of `UndecidedError` work with `instanceof`", () =
   expect(classesOf(new UndecidedError())).toEqual([UndecidedError]);
   expect([new Error(), { name: 'UndecidedError' }].flatMap(classesOf)).toEqual([]);
 });
+
+it('decide does not guess the labels of a namespace that the sources lack', async () => {
+  const inProd = policy('p', NOT_BAD, inEnv('prod'));
+  const lacking = compile(yaml(inProd));
+
+  await expect(lacking.decide(bad)).rejects.toThrow(UndecidedError);
+  expect(await lacking.decide(good)).toMatchObject({ allowed: true });
+  expect(await compile(yaml(inProd, policy('q', NOT_BAD))).decide(bad)).toMatchObject({ allowed: false });
+  expect(await compile(yaml(inProd, namespace('default'))).decide(bad)).toMatchObject({ allowed: true });
+});

@@ -86,7 +86,7 @@ export const checkVerb: Verb = defineVerb({
     ['helm template my-chart -f prod.yaml | postern check -n shop -', 'a chart with your values'],
     [
       'postern check chart --render --values prod.yaml -n shop --missing-facts skip',
-      'the same, without guessing what only the cluster has',
+      'the same, and what only the cluster has fails nothing',
     ],
     ['postern check --context prod', 'what would break in a cluster?'],
     ['postern check --all', 'the same in all clusters of postern.yaml'],
@@ -132,7 +132,6 @@ export const checkVerb: Verb = defineVerb({
     const suppliesFactsOnly = line !== undefined && args.paths.length > 0;
     const cluster = options.cluster && {
       ...options.cluster,
-      withWorkloads: expires !== undefined || args.given('outage'),
       suppliesFactsOnly,
       subjects: line && !suppliesFactsOnly ? await storedSubjectsOfLine(line, options.cluster.context, io) : undefined,
     };

@@ -7,19 +7,14 @@ import type { Arguments, Flag } from '../arguments.ts';
 export const FILE_FLAGS = {
   values: { value: 'file', many: true, help: 'with --render: values for the charts, as for `helm template --values`' },
   release: { value: 'name', help: 'with --render: the name of the Helm release' },
-  'cluster-objects': {
-    value: 'path',
-    many: true,
-    help: 'files with Namespaces, params and other objects that the cluster has; policies read them, and they are not judged',
-  },
   'missing-facts': {
     value: 'mode',
     choices: MISSING_FACTS,
-    help: 'report a policy as not checked if it needs what only the cluster has; `fail` then gives the exit code 3',
+    help: 'the exit code if a policy needs what only the cluster has: `skip` gives 0, and `fail` 3 also for a warning',
   },
 } satisfies Readonly<Record<string, Flag>>;
 
-export type FileOptions = Pick<TargetOptions, 'values' | 'release' | 'clusterObjects' | 'missingFacts'>;
+export type FileOptions = Pick<TargetOptions, 'values' | 'release' | 'missingFacts'>;
 
 const OF_CLUSTERS = ['context', 'all', 'selector'] as const;
 /** These need a verdict of each policy. */
@@ -28,7 +23,11 @@ const OF_WHOLE_VERDICTS = ['outage', 'draft-exceptions'] as const;
 /** Reads the flags for checking files. Throws `InputError` for flags that do not go together. */
 export function fileOptions(
   args: Arguments<
-    keyof typeof FILE_FLAGS | 'render' | (typeof OF_CLUSTERS)[number] | (typeof OF_WHOLE_VERDICTS)[number]
+    | keyof typeof FILE_FLAGS
+    | 'cluster-objects'
+    | 'render'
+    | (typeof OF_CLUSTERS)[number]
+    | (typeof OF_WHOLE_VERDICTS)[number]
   >,
 ): FileOptions {
   const ofChart = (['values', 'release'] as const).find(args.given);
@@ -46,7 +45,6 @@ export function fileOptions(
   return {
     release,
     values: args.texts('values'),
-    clusterObjects: args.texts('cluster-objects'),
     missingFacts: MISSING_FACTS.find((mode) => mode === args.text('missing-facts')),
   };
 }

@@ -28,6 +28,11 @@ export const TARGET_FLAGS = {
     many: true,
     help: 'the manifests before a change: what is there too is judged as an update, not as a new object',
   },
+  'cluster-objects': {
+    value: 'path',
+    many: true,
+    help: 'files with Namespaces, params and other objects that the cluster has; policies read them, and they are not judged',
+  },
   as: { value: 'user', help: 'who creates the objects' },
   'as-group': { value: 'group', many: true, help: 'a group of this user; can be repeated' },
 } satisfies Readonly<Record<string, Flag>>;
@@ -38,13 +43,17 @@ export function targetOptions(
   io: Io,
 ): TargetOptions {
   const context = args.text('context');
+  if (context !== undefined && args.given('cluster-objects'))
+    throw new InputError('--cluster-objects does not go with --context');
+
   return {
     paths,
-    cluster: context === undefined ? undefined : liveCluster(context, io),
+    cluster: context === undefined ? undefined : { ...liveCluster(context, io), withWorkloads: true },
     namespace: args.text('namespace'),
     render: args.given('render'),
     exclude: args.texts('exclude'),
     old: args.texts('old'),
+    clusterObjects: args.texts('cluster-objects'),
     user: args.text('as'),
     groups: args.texts('as-group'),
   };

@@ -194,6 +194,8 @@ async function surveyTargets(
       if (exitCodeFor(new Set([status, 'allowed'])) > 1) note(`not judged, so it gets no exception: ${result.name}`);
       if (isSkipped(result)) continue;
 
+      for (const { policy, message } of result.findings.filter(({ couldDeny }) => couldDeny))
+        note(`${policy}: ${message}`);
       assumptions.add(result);
       for (const { policy } of result.findings.filter(({ action }) => action === 'DependsOnWriter'))
         note(

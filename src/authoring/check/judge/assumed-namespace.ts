@@ -1,25 +1,22 @@
 /**
- * `check` makes two assumptions about namespaces:
- * - If an object has no namespace, `check` uses `default`.
- * - If no file defines the Namespace, `check` assumes that it has no labels.
- *
- * It prints a note when an assumption can change a verdict.
+ * If an object has no namespace, `check` uses `default`, as kubectl does. It prints a note when another namespace could
+ * change a verdict.
  */
 
-import { type Io, oneLine, someOf } from '#authoring/output';
+import { type Io, oneLine } from '#authoring/output';
 import { boundRules } from '#authoring/simulate';
 import { queryExpressions } from '#compiler/compile';
-import { type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kubernetes';
+import type { NamedRule } from '#engine/kubernetes';
 import {
   type CompiledExpression,
   type CompiledPolicies,
   type CompiledPolicy,
   expressionsOf,
   namesPolicy,
-  readsName,
 } from '#engine/policy';
 import { plural } from '#engine/values';
 import { isSkipped, type ObjectResult } from '../results.ts';
+import { dependsOnLabels, selectedLabels } from './namespace-selectors.ts';
 
 /** `authorizer.requestResource` asks for rights in the namespace of the request. */
 function readsNamespace(expressions: readonly CompiledExpression[]): boolean {
@@ -35,8 +32,7 @@ export function namespaceSensitiveRules({
   activeExceptions = [],
 }: CompiledPolicies): readonly NamedRule[] {
   const isSensitive = (policy: CompiledPolicy): boolean =>
-    selectsNamespaces(policy.matchConstraints) ||
-    policy.bindings.some(({ matchResources }) => selectsNamespaces(matchResources)) ||
+    selectedLabels(policy).length > 0 ||
     takesParamFromRequestNamespace(policy) ||
     readsNamespace(expressionsOf(policy)) ||
     activeExceptions.some((exception) => exception.namespaces && namesPolicy(exception, policy));
@@ -45,13 +41,7 @@ export function namespaceSensitiveRules({
 
 /** The rules of the policies that can decide differently if the namespace has labels. */
 export function labelSensitiveRules({ validating, mutating }: CompiledPolicies): readonly NamedRule[] {
-  const selectsLabels = (match: MatchResources | undefined): boolean =>
-    selectedLabels(match).some((key) => key !== NAMESPACE_NAME);
-  const isSensitive = (policy: CompiledPolicy): boolean =>
-    selectsLabels(policy.matchConstraints) ||
-    policy.bindings.some(({ matchResources }) => selectsLabels(matchResources)) ||
-    readsName(expressionsOf(policy), 'namespaceObject');
-  return boundRules({ validating: validating.filter(isSensitive), mutating: mutating.filter(isSensitive) });
+  return boundRules({ validating: validating.filter(dependsOnLabels), mutating: mutating.filter(dependsOnLabels) });
 }
 
 function takesParamFromRequestNamespace({ paramKind, bindings }: CompiledPolicy): boolean {
@@ -59,19 +49,7 @@ function takesParamFromRequestNamespace({ paramKind, bindings }: CompiledPolicy)
   return bindings.some(({ paramRef }) => paramRef && !paramRef.namespace);
 }
 
-function selectsNamespaces(match: MatchResources | undefined): boolean {
-  return selectedLabels(match).length > 0;
-}
-
-/** Lists the keys of the labels that a namespace selector tests. */
-function selectedLabels(match: MatchResources | undefined): readonly string[] {
-  const { matchLabels = {}, matchExpressions = [] } = match?.namespaceSelector ?? {};
-  return [...Object.keys(matchLabels), ...matchExpressions.map(({ key }) => key)];
-}
-
-/**
- * The most hints to print. A policy that takes its param from each request's namespace gives one for each namespace.
- */
+/** The most hints to print. */
 const MOST_HINTS = 10;
 
 /**
@@ -82,7 +60,6 @@ export function assumptionNote(io: Io): { add(result: ObjectResult): void; end()
   // How many objects were assumed to be in `default`, and the name of the first.
   let count = 0;
   let first = '';
-  const unlabelled = new Set<string>();
   const hints = new Set<string>();
 
   return {
@@ -94,18 +71,12 @@ export function assumptionNote(io: Io): { add(result: ObjectResult): void; end()
         count++;
       }
       for (const hint of result.hints ?? []) hints.add(hint);
-      if (result.assumedUnlabelled) unlabelled.add(oneLine(result.assumedUnlabelled));
     },
     end() {
       const objects = count === 1 ? first : `${first} and ${plural(count - 1, 'other object')}`;
       if (count > 0)
         io.err(
           `assumed the namespace \`default\` for ${objects}; the verdict can differ in another: give --namespace\n`,
-        );
-
-      if (unlabelled.size > 0)
-        io.err(
-          `assumed no labels on the namespace ${someOf([...unlabelled], 'namespaces')}; the verdict can depend on them: add the output of \`kubectl get namespace <name> -o yaml\` to the files, or give --missing-facts skip\n`,
         );
 
       for (const hint of [...hints].slice(0, MOST_HINTS)) io.err(`${hint}\n`);

@@ -11,10 +11,13 @@ import type { CheckSurroundings, Targets } from '../targets.ts';
 import type { FindExcepted } from './imported-exceptions.ts';
 import type { MissingFacts } from './missing-facts.ts';
 import type { AdmitPartly } from './not-checked.ts';
+import type { AdmitUsually } from './usual-admission.ts';
 
 export interface JudgeOptions {
   /** Replaces the engine that would be loaded from the policies, for example to trace it or to simulate an outage. */
   readonly engine?: Engine;
+  /** Set if `engine` has other policies than the setup, so that the setup's policies do not tell which facts it lacks. */
+  readonly hasOwnPolicies?: true;
   /**
    * Called with each answer of the engine. The answer to a workload's restart is passed on only if it has a new finding
    * or a patch. `dependent` is set if the answer is about an object that a controller would create, and is its kind.
@@ -38,10 +41,6 @@ export interface JudgeContext extends JudgeOptions {
   readonly replicaSetRules: readonly NamedRule[];
   /** The rules of the policies that can decide differently in another namespace. */
   readonly namespaceSensitiveRules: readonly NamedRule[];
-  /** The rules of the policies that can decide differently if the namespace has labels. */
-  readonly labelSensitiveRules: readonly NamedRule[];
-  /** Whether the labels of a namespace are known, from the files or from a cluster. */
-  knowsLabels(namespace: string): boolean;
   readonly user: Targets['user'];
   /** Finds the mutating policies that patch a request although their variable `posternNeedsPatch` is false. */
   readonly findLostPatches: FindLostPatches;
@@ -53,10 +52,12 @@ export interface JudgeContext extends JudgeOptions {
   readonly isDraft: boolean;
   /** Leaves out the texts of errors that can quote an object, for messages that are stored or published. */
   readonly withoutDetails: boolean;
-  /** The value of `--missing-facts`. Without it, a fact that no file has is assumed not to exist. */
+  /** The value of `--missing-facts`. */
   readonly missingFacts: MissingFacts | undefined;
   /** Set with `--missing-facts`. It admits a request without the bindings that lack a fact. */
   readonly admitPartly: AdmitPartly | undefined;
+  /** Admits a request without that flag. */
+  readonly admitUsually: AdmitUsually;
 }
 
 /** Returns a context that reports nothing, for a request that only serves to judge another one. */

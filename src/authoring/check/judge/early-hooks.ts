@@ -60,7 +60,7 @@ export function withHookWarnings(result: ObjectResult, early: ObjectResult): Obj
   if (isSkipped(result) || isSkipped(early)) return result;
 
   const isNew = ({ policy, message }: ObjectFinding): boolean =>
-    !result.findings.some((known) => known.policy === policy && known.message === message);
+    !result.findings.some((known) => known.policy === policy && (known.message === message || known.couldDeny));
   const warnings = early.findings.filter(isNew).map((finding): ObjectFinding => {
     const effect = finding.action === 'Deny' ? ', and is denied' : '';
     const message = `on a first install, this hook runs before the other objects exist${effect}: ${finding.message}`;

@@ -6,15 +6,7 @@
  * differs for a stored object, an unknown writer and `--missing-facts`, and request-violators.ts what a draft needs.
  */
 import { type EvaluationError, listErrors } from '#authoring/lint';
-import {
-  type Admission,
-  combinePhases,
-  couldMatch,
-  decideThroughPhases,
-  RequestError,
-  type Submission,
-  submit,
-} from '#authoring/simulate';
+import { type Admission, combinePhases, couldMatch, RequestError, type Submission, submit } from '#authoring/simulate';
 import type { DiffOperation } from '#engine/jsonpatch';
 import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
 import { type Decision, isDroppedWarning, isImageWarning, type Verdict, warningText } from '#engine/policy';
@@ -23,8 +15,10 @@ import type { ObjectFinding, Violator } from '../results.ts';
 import type { JudgeContext } from './context.ts';
 import { decisionFindings, findingsWithoutVerdict, type RequestOrigin } from './decision-findings.ts';
 import { NOT_DECODED } from './error-texts.ts';
-import type { PartialAdmission } from './not-checked.ts';
-import { findViolators, namespaceOfRequest } from './request-violators.ts';
+import { namespaceOfRequest } from './namespace-selectors.ts';
+import { notCheckedFinding, type PartialAdmission } from './not-checked.ts';
+import { type OpenCheck, overlaps } from './open-checks.ts';
+import { findViolators } from './request-violators.ts';
 import type { RequestFinding } from './undecided-findings.ts';
 
 /** What the policies say to one request. */
@@ -35,15 +29,13 @@ export interface RequestAnswer {
   /** A line for each warning that the API server would drop. */
   readonly hints?: readonly string[];
   readonly errors?: readonly EvaluationError[];
-  /** Set with `--missing-facts`. */
-  readonly partial?: PartialAdmission | undefined;
+  /** The mutations that lacked a fact, and what the validations have seen without them. */
+  readonly partial?: Pick<PartialAdmission, 'skippedMutations' | 'isCreation' | 'object'> | undefined;
   /** The object after the mutating phase, if that has changed it. */
   readonly mutated?: JsonObject | undefined;
   readonly oldObject?: JsonObject | null | undefined;
   /** The verdict can depend on which namespace the object is in. */
   readonly dependsOnNamespace?: boolean;
-  /** The verdict can depend on the labels of the namespace. */
-  readonly dependsOnLabels?: boolean;
   /**
    * The object as controllers would see it. Set for a denied object too, so that one run shows all that must change.
    */
@@ -101,22 +93,27 @@ async function evaluateSubmission(
 
   // With `--missing-facts`, the admission goes on without the bindings that lack a fact.
   const partial = await context.admitPartly?.(submission, context.facts);
-  const result = partial?.result ?? (await decideThroughPhases(context.engine, request, context.facts, submission));
+  const { result, open, hints } = partial
+    ? { result: partial.result, open: [], hints: [] }
+    : await context.admitUsually(submission, context.facts);
   context.watch?.(result, dependent);
 
   const evaluated = { request, origin, partial };
   if (result.kind === 'undecided')
     return {
       findings: asFindings(findingsWithoutVerdict(result, evaluated, context)),
+      hints,
       partial,
       stored: request.object,
     };
 
   const outcome = combinePhases(result);
-  const { patch, verdict, decisions } = outcome;
+  const { patch, verdict } = outcome;
+  const decisions = outcome.decisions.filter((decision) => !open.some(overlaps(decision)));
   const stored = result.validated ?? request.object;
   const findings = [
     ...decisionFindings(decisions, result.outcome, evaluated, context),
+    ...open.map(openFinding),
     ...(patch.length > 0 ? await lostPatchFindings(request, context) : []),
     ...imageFindings(verdict),
   ];
@@ -125,17 +122,33 @@ async function evaluateSubmission(
     findings: asFindings(findings),
     excepted: asFindings(await exceptedFindings(request, result, context)),
     violators: context.isDraft ? await findViolators(decisions, stored ?? null, evaluated, context) : [],
-    hints: droppedWarningHints(decisions),
-    errors: listErrors(outcome),
-    partial,
+    hints: [...hints, ...droppedWarningHints(decisions)],
+    errors: listErrors(outcome).filter((error) => !open.some(overlaps(error))),
+    partial: partial ?? openMutations(open, request, stored ?? null, context),
     mutated: patch.length > 0 ? result.mutated?.object : undefined,
     oldObject: request.oldObject,
     dependsOnNamespace: isMatchedInNamespace(request, context.namespaceSensitiveRules),
-    dependsOnLabels: isMatchedInNamespace(request, context.labelSensitiveRules),
     stored,
     patch: result.allowed ? patch : [],
     dependent,
   };
+}
+
+function openFinding({ policy, cause, objection, couldDeny }: OpenCheck): RequestFinding {
+  return { ...notCheckedFinding(policy, cause, objection), ...(couldDeny && { couldDeny }) };
+}
+
+/** Names the mutating policies among the open checks, because their patches could repair a violation. */
+function openMutations(
+  open: readonly OpenCheck[],
+  { operation }: AdmissionRequest,
+  object: JsonObject | null,
+  { compiled }: JudgeContext,
+): RequestAnswer['partial'] {
+  const skippedMutations = compiled.mutating
+    .map(({ name }) => name)
+    .filter((policy) => open.some(overlaps({ policy })));
+  return { skippedMutations, isCreation: operation === 'CREATE', object };
 }
 
 /** It is an error if a mutating policy patches the object although its variable `posternNeedsPatch` is false. */

@@ -94,7 +94,7 @@ interface ObjectEvaluation extends Pick<OwnRequest, 'object' | 'creation'> {
   readonly operatorPods: OperatorPods;
 }
 
-/** Makes one result of the answers to all requests, and notes which assumptions about the namespace it rests on. */
+/** Makes one result of the answers to all requests, and notes whether it rests on the namespace `default`. */
 function combineAnswers(
   given: ObjectToJudge,
   { object, answers, creation, operatorPods }: ObjectEvaluation,
@@ -114,11 +114,6 @@ function combineAnswers(
   const subject = { object: reference, ...(place && { place }) };
 
   const isNamespaceAssumed = !namespace && allAnswers.some((answer) => answer.dependsOnNamespace);
-  const isUnlabelled =
-    !context.missingFacts &&
-    namespace !== '' &&
-    !context.knowsLabels(String(namespace)) &&
-    allAnswers.some((answer) => answer.dependsOnLabels);
 
   const dependentPatches = answers.flatMap(({ dependent, patch }) =>
     dependent && patch?.length ? [{ dependent, patch }] : [],
@@ -138,7 +133,6 @@ function combineAnswers(
       .map((violator) => withGeneratedName(violator, object)),
     ...(isBootstrapped(object) && { isBootstrapped: true }),
     ...(isNamespaceAssumed && { assumedNamespace: 'default' }),
-    ...(isUnlabelled && { assumedUnlabelled: String(namespace) }),
     ...(operatorPods.notes.length > 0 && { notes: operatorPods.notes }),
     ...(hints.length > 0 && { hints }),
     ...(errors.length > 0 && { errors }),

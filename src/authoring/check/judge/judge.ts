@@ -33,15 +33,16 @@ import {
 } from '../results.ts';
 import { leftOutEngine } from '../stored/left-out-engine.ts';
 import type { CheckSurroundings, Targets } from '../targets.ts';
-import { labelSensitiveRules, namespaceSensitiveRules } from './assumed-namespace.ts';
+import { namespaceSensitiveRules } from './assumed-namespace.ts';
 import { resultByRole } from './by-role.ts';
 import { type JudgeContext, type JudgeOptions, quiet } from './context.ts';
 import { clusterBeforeHook, withHookWarnings } from './early-hooks.ts';
 import { exceptedFinder } from './imported-exceptions.ts';
 import { judgeObject } from './judge-object.ts';
-import { knownFacts, partlyKnownNamespaces, recordAbsences } from './missing-facts.ts';
+import { type FileFacts, knownFacts, partlyKnownNamespaces } from './missing-facts.ts';
 import { partialAdmitter } from './not-checked.ts';
 import { isReadByPolicies } from './read-by-policies.ts';
+import { usualAdmitter } from './usual-admission.ts';
 
 export interface JudgePolicies {
   readonly compiled: CompiledPolicies;
@@ -101,10 +102,15 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
     note(`${oneLine(`${formatObjectName(manifest)}: ${warning}`)}: ${unknownFieldEffect}\n`);
 
   const withImages = (source: FactSource): FactSource => (images ? { ...source, images } : source);
-  const factsOfFiles = (snapshot: Snapshot): FactSource => {
-    const assumed = withImages(assumedCluster(snapshot));
-    return missingFacts ? knownFacts(assumed, snapshot, clusterObjects) : assumed;
-  };
+  const filesWith = (snapshot: Snapshot): FileFacts => ({
+    assumed: withImages(assumedCluster(snapshot)),
+    snapshot,
+    objects,
+    ofCluster: clusterObjects,
+  });
+  const factsOfFiles = (snapshot: Snapshot): FactSource =>
+    missingFacts ? knownFacts(filesWith(snapshot)) : filesWith(snapshot).assumed;
+  const canLackFacts = !facts && !options.hasOwnPolicies;
 
   const context: JudgeContext = {
     engine,
@@ -115,14 +121,10 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
     missingFacts,
     admitPartly:
       missingFacts && partialAdmitter(compiled, engine, partlyKnownNamespaces(simulation.snapshot, clusterObjects)),
+    admitUsually: usualAdmitter(compiled, engine, canLackFacts ? filesWith(simulation.snapshot) : undefined),
     rules: boundRules(compiled),
     replicaSetRules: replicaSetRules(compiled),
     namespaceSensitiveRules: namespaceSensitiveRules(compiled),
-    labelSensitiveRules: labelSensitiveRules(compiled),
-    knowsLabels: (namespace) =>
-      facts !== undefined ||
-      simulation.snapshot.namespaces?.has(namespace) === true ||
-      simulation.snapshot.droppedNamespaces?.includes(namespace) === true,
     user,
     findLostPatches: lostPatchFinder(compiled),
     findExcepted: options.engine ? undefined : exceptedFinder(compiled, load),
@@ -131,17 +133,19 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
     isDraft,
   };
 
+  const admitByFilesAlone = usualAdmitter(compiled, engine, undefined);
   const judgeAsDeployed: Judge = async (given) => {
     const subject = isSkipped(given) ? given : withTargetNamespace(given, context);
     if (isSkipped(subject)) return subject;
 
-    const assumesAbsence = !facts && !missingFacts;
-    const result = assumesAbsence ? await judgeWithHints(subject, context) : await judgeObject(subject, context);
+    const result = await judgeObject(subject, context);
 
     // An early hook of Helm or Argo CD is judged a second time, without the objects that are created after it.
     const before = facts ? undefined : clusterBeforeHook(subject, simulation.snapshot);
     if (!before) return result;
-    return withHookWarnings(result, await judgeObject(subject, { ...quiet(context), facts: factsOfFiles(before) }));
+
+    const early = { ...quiet(context), facts: factsOfFiles(before), admitUsually: admitByFilesAlone };
+    return withHookWarnings(result, await judgeObject(subject, early));
   };
 
   return async (given) => {
@@ -197,14 +201,4 @@ function withTargetNamespace(
     if (!(error instanceof RequestError)) throw error;
     return skip(error.reason === 'unknown-resource' ? 'unchecked' : 'invalid', error.message);
   }
-}
-
-/** Calls `judgeObject`, and adds hints about the params and looked-up objects that were assumed not to exist. */
-async function judgeWithHints(given: ObjectToJudge, context: JudgeContext): Promise<ObjectResult> {
-  const absences = recordAbsences(context.facts, context.compiled);
-  const result = await judgeObject(given, { ...context, facts: absences.facts });
-  if (isSkipped(result)) return result;
-
-  const hints = absences.hints(result.findings);
-  return hints.length > 0 ? { ...result, hints: [...(result.hints ?? []), ...hints] } : result;
 }

@@ -6,7 +6,7 @@ import { notCheckedIfUncertain } from './not-checked.ts';
 /**
  * Merges the findings of an object and its dependents, and drops duplicates.
  *
- * With `--missing-facts`, a denial becomes `NotChecked` if a skipped mutation could have prevented it. A mutation of an
+ * A denial becomes `NotChecked` if a mutation that lacked a fact could have prevented it. A mutation of an
  * owner affects its dependents too, so `answers` must list each owner before its dependents. A mutation that was
  * skipped in the earlier `creation` affects all answers.
  */
@@ -15,14 +15,12 @@ export function mergeFindings(
   creation: RequestAnswer | undefined,
   { missingFacts, compiled }: JudgeContext,
 ): readonly ObjectFinding[] {
-  if (!missingFacts) return strongest(answers.flatMap((answer) => answer.findings));
-
   const certain: ObjectFinding[] = [];
   const skippedMutations = [...(creation?.partial?.skippedMutations ?? [])];
   for (const { findings, partial } of answers) {
     skippedMutations.push(...(partial?.skippedMutations ?? []));
     for (const finding of strongest(findings))
-      certain.push(notCheckedIfUncertain(finding, partial, skippedMutations, compiled));
+      certain.push(notCheckedIfUncertain(finding, partial, skippedMutations, compiled, missingFacts));
   }
 
   // "Not checked" for a dependent adds nothing if the same check is already known to deny.

@@ -1,26 +1,18 @@
 /**
  * Handles the facts that a policy reads but the files lack: params, a namespace's labels, looked-up objects and rights.
  *
- * By default `check` assumes that the cluster has only what the files have, and prints a hint (`recordAbsences`). With
- * `--missing-facts` it assumes nothing, and such a fact is unknown (`knownFacts`).
+ * `knownFacts` makes each of them unknown, for `--missing-facts`. Without that flag, `unknownFactsOf` does so for the
+ * trials of open-checks.ts.
  */
 
-import { oneLine, shellCommand } from '#authoring/output';
+import { shellCommand } from '#authoring/output';
 import { CONTEXT_KINDS, typeOf } from '#authoring/simulate';
-import { labelsOf, parseSelector, selectorText } from '#engine/kubernetes';
-import {
-  allPolicies,
-  type CompiledPolicies,
-  type Fact,
-  type Facts,
-  type Needs,
-  NO_FACTS,
-  type ObjectNeed,
-  type ParamNeed,
-} from '#engine/policy';
+import { labelsOf, NAMESPACE_NAME, parseSelector, selectorText } from '#engine/kubernetes';
+import { type Fact, NO_FACTS, type ObjectNeed, type ParamNeed } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import type { FactSource, Snapshot } from '#runtime/facts';
-import type { ObjectFinding } from '../results.ts';
+import type { UnknownNamespace } from './fact-trial.ts';
+import type { ListAnswer, UnknownFacts } from './open-checks.ts';
 
 /** The values of `--missing-facts`. Both report a policy as not checked, and `fail` also gives the exit code 3. */
 export const MISSING_FACTS = ['skip', 'fail'] as const;
@@ -68,21 +60,15 @@ function commandOf({ query }: FactGap): string {
   return `\`${shellCommand(['kubectl', 'get', ...query, '-o', 'yaml'])}\``;
 }
 
-/** Builds an unknown fact whose message tells the user how to supply it. */
-function missingFact(gap: FactGap): Fact<never> {
+/** Tells the user what is missing, and how to supply it. */
+function missingText(gap: FactGap): string {
   // An empty List does not say which kind was listed, so passing it to `--cluster-objects` would not help.
   const ifEmpty = gap.isList ? '. If that lists nothing, only the cluster can check this policy' : '';
-  return {
-    kind: 'unknown',
-    message: `no file has ${gap.what}; give --cluster-objects the output of ${commandOf(gap)}${ifEmpty}`,
-  };
+  return `no file has ${gap.what}; give --cluster-objects the output of ${commandOf(gap)}${ifEmpty}`;
 }
 
-/** A namespace that can have more labels in the cluster. */
-export interface PartlyKnownNamespace {
-  /** The keys of the labels that it surely has. */
-  readonly labels: readonly string[];
-  readonly cause: string;
+function missingFact(gap: FactGap): Fact<never> {
+  return { kind: 'unknown', message: missingText(gap) };
 }
 
 /**
@@ -94,14 +80,14 @@ export interface PartlyKnownNamespace {
 export function partlyKnownNamespaces(
   snapshot: Snapshot,
   ofCluster: readonly JsonObject[],
-): ReadonlyMap<string, PartlyKnownNamespace> {
+): ReadonlyMap<string, UnknownNamespace> {
   const storedNamespaces = new Map(
     ofCluster
       .filter(({ kind }) => kind === 'Namespace')
       .map((object) => [stringAt(object, 'metadata', 'name'), object]),
   );
 
-  const partlyKnown = new Map<string, PartlyKnownNamespace>();
+  const partlyKnown = new Map<string, UnknownNamespace>();
   for (const [name, namespace] of snapshot.namespaces ?? []) {
     const labels = Object.keys(labelsOf(namespace));
     const stored = storedNamespaces.get(name);
@@ -123,20 +109,15 @@ function hasNoObjects(fact: Fact<readonly JsonObject[]> | undefined): boolean {
 /**
  * Wraps `assumed` so that a fact which the files lack is `unknown`, instead of being assumed absent.
  *
- * `snapshot` has the objects of all files, and `ofCluster` those of `--cluster-objects`. Only the latter make a list or
- * the roles complete: a chart's own Ingress does not show that the cluster has no other.
+ * Only the objects of `--cluster-objects` make a list or the roles complete: a chart's own Ingress does not show that
+ * the cluster has no other.
  */
-export function knownFacts(assumed: FactSource, snapshot: Snapshot, ofCluster: readonly JsonObject[]): FactSource {
+export function knownFacts({ assumed, snapshot, ofCluster }: FileFacts): FactSource {
   const hasNamespace = (name: string): boolean => snapshot.namespaces?.has(name) === true;
   const hasRoles = ofCluster.some((object) => CONTEXT_KINDS.access.some((kind) => kind === typeOf(object)));
-  // The lists that count as complete: `<kind> <namespace>`, with an empty namespace for a list across all of them.
-  const completeLists = new Set(
-    ofCluster.flatMap((object) =>
-      ['', stringAt(object, 'metadata', 'namespace')].map((place) => `${object['kind']} ${place}`),
-    ),
-  );
+  const isIncomplete = incompleteLists(ofCluster);
   const lacksObjects = (need: ObjectNeed, fact: Fact<readonly JsonObject[]> | undefined): boolean =>
-    need.verb === 'get' ? hasNoObjects(fact) : !completeLists.has(`${need.kind} ${need.namespace ?? ''}`);
+    need.verb === 'get' ? hasNoObjects(fact) : isIncomplete(need);
 
   return {
     images: assumed.images,
@@ -163,31 +144,95 @@ export function knownFacts(assumed: FactSource, snapshot: Snapshot, ofCluster: r
   };
 }
 
-export interface AbsenceRecorder {
-  /** Gives the same answers as the wrapped source, and records them. */
-  readonly facts: FactSource;
-  /**
-   * Returns a line for each param that was assumed not to exist, and each policy that reads it. A look-up often finds
-   * nothing in a real cluster too, so it gets a line only if its policy has one of the `findings`.
-   */
-  hints(findings: readonly ObjectFinding[]): readonly string[];
+/** What the files say about the cluster, and what they leave open. */
+export interface FileFacts {
+  /** A cluster that has the objects of the files, and nothing else. */
+  readonly assumed: FactSource;
+  readonly snapshot: Snapshot;
+  /** The objects of all files, as they are written. */
+  readonly objects: readonly JsonObject[];
+  /** Those of `--cluster-objects`. */
+  readonly ofCluster: readonly JsonObject[];
 }
 
-/** Wraps a source of facts to record which params and look-ups it found nothing for. Use one for each judged object. */
-export function recordAbsences(assumed: FactSource, { validating, mutating }: CompiledPolicies): AbsenceRecorder {
-  const answered: (readonly [Needs, Facts])[] = [];
+/** Returns a function that gives what the files lack for one request, by the name of its namespace. */
+export function unknownFactsOf({
+  assumed,
+  snapshot,
+  objects,
+  ofCluster,
+}: FileFacts): (namespace: string) => UnknownFacts {
+  const isIncomplete = incompleteLists(ofCluster);
+  // Only a cluster gives an object a uid, so such a Namespace has all of its labels, whichever file it is in.
+  const stored = objects.filter((object) => stringAt(object, 'metadata', 'uid') !== '');
+  const partlyKnown = partlyKnownNamespaces(snapshot, [...stored, ...ofCluster]);
+  const unknownNamespace = (name: string): UnknownNamespace | undefined =>
+    snapshot.namespaces?.has(name)
+      ? partlyKnown.get(name)
+      : { labels: [NAMESPACE_NAME], cause: missingText(namespaceGap(name)), isAbsent: true };
+
+  return (namespace) => {
+    const causes = new Set<string>();
+    let hasOpenList = false;
+    const unknown = (need: ParamNeed | ObjectNeed): Fact<never> => {
+      const message = missingText(objectGap(need));
+      causes.add(message);
+      return { kind: 'unknown', message };
+    };
+
+    const source = (lists: ListAnswer): FactSource => ({
+      ...assumed,
+      async answer(needs, request) {
+        const facts = await assumed.answer(needs, request);
+        const params = new Map(facts.params);
+        const found = new Map(facts.objects);
+
+        for (const need of needs.params) if (hasNoObjects(params.get(need.key))) params.set(need.key, unknown(need));
+        for (const need of needs.objects ?? []) {
+          if (need.verb === 'get' && hasNoObjects(found.get(need.key))) found.set(need.key, unknown(need));
+          if (!isIncomplete(need)) continue;
+
+          hasOpenList = true;
+          if (lists !== 'files') found.set(need.key, lists === 'empty' ? { kind: 'found', value: [] } : unknown(need));
+        }
+        return { ...facts, params, objects: found };
+      },
+    });
+
+    return {
+      namespace: namespace === '' ? undefined : unknownNamespace(namespace),
+      source,
+      causes,
+      hasOpenList: () => hasOpenList,
+    };
+  };
+}
+
+/** Returns a test for lists of which `--cluster-objects` has no object. Only such an object makes a list complete. */
+function incompleteLists(ofCluster: readonly JsonObject[]): (need: ObjectNeed) => boolean {
+  // `<kind> <namespace>`, with an empty namespace for a list across all of them.
+  const complete = new Set(
+    ofCluster.flatMap((object) =>
+      ['', stringAt(object, 'metadata', 'namespace')].map((place) => `${object['kind']} ${place}`),
+    ),
+  );
+  return ({ verb, kind, namespace = '' }) => verb === 'list' && !complete.has(`${kind} ${namespace}`);
+}
+
+/** What the usual evaluation of one request has asked of the files. */
+export interface AskedFacts {
+  /** Gives the same answers as the wrapped source. */
+  readonly facts: FactSource;
+  /** Whether it has asked for a param that no file has, or for other objects. */
+  couldLack(): boolean;
+  /** Says what to supply if it has asked the authorizer, and no file has roles. */
+  hints(): readonly string[];
+}
+
+export function recordAskedFacts(assumed: FactSource): AskedFacts {
+  let couldLack = false;
   // Without any role among the files, `assumed` rejects a question to the authorizer.
   let hasOpenAccessCheck = false;
-  const readersOf = (need: ParamNeed): readonly string[] =>
-    allPolicies({ validating, mutating })
-      .filter(({ paramKind }) => paramKind?.kind === need.kind)
-      .filter(({ bindings }) => bindings.some(({ paramRef }) => paramRef && paramRef.name === need.name))
-      .map(({ name }) => name);
-  const policiesWithFindings = (need: ObjectNeed, findings: readonly ObjectFinding[]): readonly string[] =>
-    validating
-      .filter(({ lookups }) => lookups?.some(({ kind }) => kind === need.kind))
-      .map(({ name }) => name)
-      .filter((name) => findings.some(({ policy }) => policy === name));
 
   return {
     facts: {
@@ -196,30 +241,14 @@ export function recordAbsences(assumed: FactSource, { validating, mutating }: Co
         hasOpenAccessCheck = needs.access.length > 0;
         const facts = await assumed.answer(needs, request);
         hasOpenAccessCheck = needs.access.some(({ key }) => facts.access.get(key)?.kind !== 'found');
-        answered.push([needs, facts]);
+        couldLack ||= Boolean(needs.objects) || needs.params.some(({ key }) => hasNoObjects(facts.params.get(key)));
         return facts;
       },
     },
-    hints(findings) {
-      const lines = answered.flatMap(([{ params, objects = [] }, facts]) => [
-        ...params
-          .filter(({ key }) => hasNoObjects(facts.params.get(key)))
-          .flatMap((need) => hintsFor(need, readersOf(need))),
-        ...objects
-          .filter(({ key }) => hasNoObjects(facts.objects?.get(key)))
-          .flatMap((need) => hintsFor(need, policiesWithFindings(need, findings))),
-      ]);
-      if (hasOpenAccessCheck)
-        lines.push(
-          `a policy asks the authorizer: add the output of ${commandOf(ACCESS_GAP)} to the files, and give --as`,
-        );
-      return [...new Set(lines)];
-    },
+    couldLack: () => couldLack,
+    hints: () =>
+      hasOpenAccessCheck
+        ? [`a policy asks the authorizer: add the output of ${commandOf(ACCESS_GAP)} to the files, and give --as`]
+        : [],
   };
-}
-
-function hintsFor(need: ParamNeed | ObjectNeed, policies: readonly string[]): readonly string[] {
-  const gap = objectGap(need);
-  const fix = `add the output of ${commandOf(gap)} to the files, or give --missing-facts skip`;
-  return policies.map((name) => oneLine(`${name} was not checked with ${gap.what}, which no file has: ${fix}`));
 }

@@ -2,7 +2,7 @@
  * Decides whether a mutation that has not run could make an object pass a validation, by itself or through other
  * mutations.
  *
- * With `--missing-facts`, a mutation that lacks a fact is left out. If the answer here is yes, not-checked.ts reports a
+ * What a mutation that lacks a fact would do is not known. If the answer here is yes, not-checked.ts reports a
  * denial as "not checked". So a wrong yes hides a real denial, and a wrong no fails a manifest that a cluster admits.
  */
 import { canTrigger, repairableFields } from '#compiler/compile';

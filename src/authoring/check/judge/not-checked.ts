@@ -3,16 +3,17 @@
  * are reported as not checked.
  */
 import type { Admission, Submission } from '#authoring/simulate';
-import { type MatchResources, NAMESPACE_NAME } from '#engine/kubernetes';
+import { NAMESPACE_NAME } from '#engine/kubernetes';
 import type { CompiledPolicies, Decision, Phase, Skipped, Undecided } from '#engine/policy';
 import { memo } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
 import type { ObjectFinding } from '../results.ts';
-import { labelSensitiveRules } from './assumed-namespace.ts';
 import { admitAndCheckPatch } from './checked-admission.ts';
-import type { PartlyKnownNamespace } from './missing-facts.ts';
+import type { UnknownNamespace } from './fact-trial.ts';
+import type { MissingFacts } from './missing-facts.ts';
 import { couldSatisfy, type ValidatedRequest } from './mutation-reach.ts';
+import { dependsOnLabels, selectingOnlyBy } from './namespace-selectors.ts';
 import type { RequestFinding } from './undecided-findings.ts';
 
 /** An admission that went on without the bindings that lack a fact, and what it left out. */
@@ -42,12 +43,15 @@ const CACHED_ENGINES = 16;
 export function partialAdmitter(
   compiled: CompiledPolicies,
   engine: Engine,
-  namespaces: ReadonlyMap<string, PartlyKnownNamespace>,
+  namespaces: ReadonlyMap<string, UnknownNamespace>,
 ): AdmitPartly {
   const cachedEngine = memo<Engine>(CACHED_ENGINES);
   const engineSelectingBy = (labels: readonly string[]): Engine =>
-    cachedEngine(String(labels), () => loadEngine(selectingOnlyBy(labels, compiled), { lazy: true }));
-  const readsLabels = labelSensitiveRules({ ...compiled, mutating: [] }).length > 0;
+    cachedEngine(String(labels), () => {
+      const validating = compiled.validating.map((policy) => selectingOnlyBy(labels, policy));
+      return loadEngine({ ...compiled, validating }, { lazy: true });
+    });
+  const readsLabels = compiled.validating.some((policy) => policy.bindings.length > 0 && dependsOnLabels(policy));
 
   return async (submission, facts) => {
     const { request } = submission;
@@ -102,7 +106,7 @@ function isSameBinding({ policy, binding }: Skipped | Decision): (other: Skipped
 }
 
 /** Builds a `NotChecked` finding. `objection` is what the policy would say if it applied. */
-function notCheckedFinding(policy: string, cause: string, objection?: Decision): RequestFinding {
+export function notCheckedFinding(policy: string, cause: string, objection?: Decision): RequestFinding {
   const condition = objection ? `. If the policy applies: ${objection.detail ?? objection.message}` : '';
   return { policy, action: 'NotChecked', message: `not checked: ${cause}${condition}` };
 }
@@ -129,26 +133,6 @@ function skippingUndecided(engine: Engine): { lenient: Engine; skipped: Record<P
   return { lenient: { admit }, skipped };
 }
 
-/** Widens the namespace selectors of the validating policies and their bindings: only conditions on `labels` remain. */
-function selectingOnlyBy(labels: readonly string[], compiled: CompiledPolicies): CompiledPolicies {
-  const widened = (match: MatchResources): MatchResources => {
-    const { matchLabels = {}, matchExpressions = [] } = match.namespaceSelector ?? {};
-    const namespaceSelector = {
-      matchLabels: Object.fromEntries(Object.entries(matchLabels).filter(([key]) => labels.includes(key))),
-      matchExpressions: matchExpressions.filter(({ key }) => labels.includes(key)),
-    };
-    return { ...match, namespaceSelector };
-  };
-  const validating = compiled.validating.map((policy) => ({
-    ...policy,
-    ...(policy.matchConstraints && { matchConstraints: widened(policy.matchConstraints) }),
-    bindings: policy.bindings.map((binding) =>
-      binding.matchResources ? { ...binding, matchResources: widened(binding.matchResources) } : binding,
-    ),
-  }));
-  return { ...compiled, validating };
-}
-
 /**
  * Turns a finding into `NotChecked` if a missing fact could remove it. That is so if it depends on the unknown user, or
  * if it is a denial that one of `skippedMutations` could have prevented. Any other finding is returned unchanged.
@@ -158,10 +142,16 @@ export function notCheckedIfUncertain(
   request: ValidatedRequest | undefined,
   skippedMutations: readonly string[],
   compiled: CompiledPolicies,
+  missingFacts: MissingFacts | undefined,
 ): ObjectFinding {
   const { action, message } = finding;
-  const notChecked = (reason: string): ObjectFinding => ({ ...finding, ...notCheckedFinding(finding.policy, reason) });
-  if (action === 'DependsOnWriter') return notChecked(`give --as the user who applies the object. It ${message}`);
+  const notChecked = (reason: string): ObjectFinding => ({
+    ...finding,
+    ...notCheckedFinding(finding.policy, reason),
+    ...(!missingFacts && { couldDeny: true }),
+  });
+  if (action === 'DependsOnWriter' && missingFacts)
+    return notChecked(`give --as the user who applies the object. It ${message}`);
   if (action !== 'Deny' || !request) return finding;
 
   for (const mutation of skippedMutations) {

@@ -87,7 +87,7 @@ function asPrediction(
   template: PodTemplatePlace,
   context: JudgeContext,
 ): OperatorPods {
-  const all = mergeFindings(answers, undefined, context);
+  const all = mergeFindings(answers, undefined, context).map(({ couldDeny: _, ...finding }) => finding);
   // A failure without a policy says that the template cannot be decoded as a Pod.
   const isOpen = (finding: ObjectFinding): boolean =>
     finding.action === 'Undecided' || (isFailure(finding) && finding.policy === '');

@@ -1,6 +1,5 @@
 /** Finds what a drafted exception has to name for each violation of one request. */
 import { decideThroughPhases } from '#authoring/simulate';
-import type { AdmissionRequest } from '#engine/kubernetes';
 import type { Decision } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { isUncovered } from '../drafts/failing-containers.ts';
@@ -9,6 +8,7 @@ import { namesToExcept } from '../drafts/violators.ts';
 import type { Violator } from '../results.ts';
 import type { JudgeContext } from './context.ts';
 import { type EvaluatedRequest, isWriterDependent } from './decision-findings.ts';
+import { namespaceOfRequest } from './namespace-selectors.ts';
 
 /**
  * Lists the violators among `decisions`. It finds the containers and values at fault by validating changed copies of
@@ -40,12 +40,4 @@ export async function findViolators(
       violators.push({ ...failure, namespace: namespaceOfRequest(request), ...causes, ...named });
   }
   return violators;
-}
-
-/**
- * Returns the namespace that the request's object is in, or `''`. The request for a Namespace has its own name in
- * `namespace`, although the object is in none.
- */
-export function namespaceOfRequest(request: AdmissionRequest): string {
-  return request.kind.kind === 'Namespace' ? '' : (request.namespace ?? '');
 }

@@ -120,7 +120,7 @@ export function reportEntry(object: JsonObject, finding: ObjectFinding, classes:
 }
 
 function resultIn(finding: ObjectFinding): string {
-  if (isFailure(finding)) return finding.action === 'Undecided' ? 'error' : 'fail';
+  if (isFailure(finding)) return finding.action === 'Undecided' || finding.couldDeny ? 'error' : 'fail';
   return ['DependsOnWriter', 'NotChecked', 'Excepted'].includes(finding.action) ? 'skip' : 'warn';
 }
 

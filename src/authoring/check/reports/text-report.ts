@@ -116,7 +116,7 @@ function summaryNotes({ patch = [], dependentPatches = [], excepted }: Judged): 
 }
 
 /** Formats an object's title and its findings. Empty for an object without findings. */
-export function findingsText(result: Judged, io: Io): string {
+export function findingsText(result: Judged, io: Pick<Io, 'colours'>): string {
   const lines = findingsAndExcepted(result).flatMap((finding) => {
     const check = finding.check ? ` [${finding.check}]` : '';
     const line = finding.template?.line ? ` (line ${finding.template.line})` : '';

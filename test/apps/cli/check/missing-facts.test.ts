@@ -67,11 +67,11 @@ const SKIP = ['--missing-facts', 'skip'];
 const says = (code, text) => ({ code, text: expect.stringContaining(text) });
 
 describe.each([
-  ['a param', byParam(), 1, 'kubectl get configmaps owners -n platform -o yaml', [OWNERS], 0],
+  ['a param', byParam(), 3, 'kubectl get configmaps owners -n platform -o yaml', [OWNERS], 0],
   [
     'a param that may be absent',
     byParam(paramRef('name: owners', 'Allow')),
-    0,
+    3,
     'configmaps owners',
     [{ ...OWNERS, data: { a: '' } }],
     1,
@@ -87,7 +87,7 @@ describe.each([
   [
     'params by label',
     byParam(paramRef('selector: {matchLabels: {a: b}}')),
-    1,
+    3,
     "configmaps -l 'a in (b)' -n platform",
     [{ ...OWNERS, metadata: { ...OWNERS.metadata, labels: { a: 'b' } } }],
     0,
@@ -96,7 +96,7 @@ describe.each([
   [
     'a label that selects',
     selecting('{matchLabels: {strict: "yes"}}'),
-    0,
+    3,
     'kubectl get namespace',
     [shop({ strict: 'yes' })],
     1,
@@ -104,23 +104,25 @@ describe.each([
   [
     'the namespace in an expression',
     denying("'team' in namespaceObject.metadata.labels"),
-    1,
+    3,
     'kubectl get namespace',
     [shop({ team: 'a' })],
     0,
   ],
-  ['a list', BY_LIST, 1, 'kubectl get resourcequotas -n shop -o yaml', [QUOTA], 0],
+  ['a list', BY_LIST, 3, 'kubectl get resourcequotas -n shop -o yaml', [QUOTA], 0],
   [
     'an object by name',
     denying("resource.Get('v1', 'configmaps', 'platform', 'owners').data.web == 'yes'"),
-    1,
+    3,
     'configmaps owners -n platform',
     [OWNERS],
     0,
   ],
 ])('%s', (_, policies, plainCode, command, ofCluster, informedCode) => {
-  it('gets a hint from a plain check, which keeps its exit code', async () => {
-    expect(await check(policies, [HOST_POD])).toMatchObject(says(plainCode, command));
+  it('is not guessed without a flag, and only a violator that a label could exempt stays denied', async () => {
+    const result = await check(policies, [HOST_POD]);
+    expect(result).toMatchObject(says(plainCode, plainCode === 1 ? '1 denied' : command));
+    expect(result.text.includes('1 not checked')).toBe(plainCode !== 1);
   });
 
   it.each([
@@ -139,10 +141,84 @@ describe.each([
     );
   });
 
-  it('decides once --cluster-objects has it', async () => {
-    const result = await check(policies, [HOST_POD], { flags: ['--missing-facts', 'fail'], ofCluster });
+  it.each([[[]], [['--missing-facts', 'fail']]])('decides once --cluster-objects has it, with %j', async (flags) => {
+    const result = await check(policies, [HOST_POD], { flags, ofCluster });
     expect(result).toMatchObject(says(informedCode, '1 object:'));
     expect(result.text).not.toContain('not checked');
+  });
+});
+
+describe('without a flag', () => {
+  const IN_PROD = selecting('{matchLabels: {env: prod}}');
+  const WARNS_IN_PROD = IN_PROD.replace('[Deny]', '[Warn]');
+  const BY_EXPRESSION = denying(`namespaceObject.metadata.?labels.env.orValue('') != 'prod' || ${NO_HOST}`);
+  const QUOTAS = "resource.List('v1', 'resourcequotas', request.namespace).items";
+  const NO_QUOTA = denying(`size(${QUOTAS}) == 0`);
+  const twoChecks = (expression) =>
+    validating({ rule, spec: `validations: [{expression: "${expression}"}, {expression: "${NO_HOST}"}]` });
+  const fixing = (selector) =>
+    mutating({
+      name: 'm',
+      rule,
+      spec: neverReinvoked(jsonPatch('[JSONPatch{op: "remove", path: "/spec/hostNetwork"}]')),
+      binding: `matchResources: {namespaceSelector: ${selector}}`,
+    });
+  const FIXED_IN_PROD = both(fixing('{matchLabels: {env: prod}}'), denying(NO_HOST));
+  const FIXED_UNLESS_EXEMPT = both(fixing('{matchExpressions: [{key: a, operator: DoesNotExist}]}'), denying(NO_HOST));
+  const STORED_SHOP = { ...shop(), metadata: { name: 'shop', uid: '1' } };
+
+  it.each([
+    ['an object that complies in every namespace', IN_PROD, [pod()], 0, '1 allowed'],
+    ['the same, by an expression', BY_EXPRESSION, [pod()], 0, '1 allowed'],
+    ['a violator of that expression', BY_EXPRESSION, [HOST_POD], 3, '1 not checked'],
+    ['a violator of a warning', WARNS_IN_PROD, [HOST_POD], 0, '1 not checked'],
+    [
+      'a violator of a warning and a denial',
+      both(WARNS_IN_PROD, IN_PROD.split('---')[1]),
+      [HOST_POD],
+      3,
+      '1 not checked',
+    ],
+    ['a violator beside a manifest of its Namespace', IN_PROD, [shop(), HOST_POD], 3, 'can have more labels'],
+    ["a violator beside the cluster's Namespace", IN_PROD, [STORED_SHOP, HOST_POD], 0, '2 allowed'],
+    [
+      'a check that fails beside one for the namespace',
+      twoChecks("namespaceObject.metadata.labels.a == ''"),
+      [HOST_POD],
+      1,
+      '1 denied',
+    ],
+    ['a check that fails beside one for a list', twoChecks(`size(${QUOTAS}) > 0`), [HOST_POD], 1, '1 denied'],
+    ["an object that passes with the files' list", NO_QUOTA, [pod()], 0, '1 not checked'],
+    ['an object that conflicts with one of the files', NO_QUOTA, [pod(), QUOTA], 1, '1 denied'],
+    ['a violation that a label could repair', FIXED_IN_PROD, [HOST_POD], 3, 'the mutation m has not run'],
+    ['a violation that is repaired unless a label exempts it', FIXED_UNLESS_EXEMPT, [HOST_POD], 0, '1 allowed'],
+  ])('%s', async (_, policies, objects, code, text) => {
+    expect(await check(policies, objects)).toMatchObject(says(code, text));
+  });
+
+  it.each([
+    [['-o', 'json'], '"couldDeny": true'],
+    [['-o', 'github'], '::error file='],
+    [['-o', 'yaml'], 'printed no manifest'],
+    [['--explain'], 'p: not checked'],
+    [['--outage'], 'kubectl get namespace shop'],
+    [['--draft-exceptions', '2099-01-01'], 'kubectl get namespace shop'],
+  ])('%j does not pass a violator in an unknown namespace', async (flags, text) => {
+    expect(await check(IN_PROD, [HOST_POD], { flags })).toMatchObject(says(3, text));
+  });
+
+  it('diff does not call two answers equal that lack a param', async () => {
+    const folder = temporaryFolder('missing-facts');
+    const [before, after] = [join(folder, 'before.yaml'), join(folder, 'after.yaml')];
+    await writeFile(before, byParam());
+    await writeFile(after, byParam().replace("'web'", "'api'"));
+    await writeFile(join(folder, 'owners.json'), JSON.stringify(OWNERS));
+    const diff = (...flags) =>
+      runPostern(['diff', before, after, '--over', '-', ...flags], { stdin: JSON.stringify(pod()) });
+
+    expect(await diff()).toMatchObject({ code: 3, out: expect.stringContaining('give --cluster-objects') });
+    expect(await diff('--cluster-objects', join(folder, 'owners.json'))).toMatchObject({ code: 1 });
   });
 });
 

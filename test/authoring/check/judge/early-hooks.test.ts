@@ -14,7 +14,8 @@ function check(ofJob, ofPolicy, isUpdate = false) {
     job({ metadata: { annotations: ofJob } }),
     networkPolicy({ metadata: { annotations: ofPolicy } }),
   ];
-  return judgeFor({ compiled, objects: ofPolicy ? [other] : [] }, () => {})({
+  const objects = ofPolicy ? [other] : [];
+  return judgeFor({ compiled, objects, clusterObjects: objects }, () => {})({
     object,
     ...(isUpdate && { oldObject: job({ spec: { suspend: true } }) }),
   });
@@ -48,9 +49,9 @@ it('a release that is installed already has its NetworkPolicy', async () => {
   expect(await check(helm('pre-install'), {}, true)).toMatchObject({ result: 'allowed' });
 });
 
-it('without any NetworkPolicy the hook is denied, and that is said once', async () => {
+it('without any NetworkPolicy the hook is not checked, and that is said once', async () => {
   expect(await check(helm('pre-install'), undefined)).toMatchObject({
-    result: 'denied',
-    findings: [{ action: 'Deny' }],
+    result: 'not checked',
+    findings: [{ action: 'NotChecked', couldDeny: true }],
   });
 });

@@ -1,0 +1,130 @@
+/**
+ * Finds the checks of a request whose result depends on a fact that the files lack. Such a check is *open*: `check`
+ * reports it as not checked, and withdraws what the usual evaluation has said about it.
+ *
+ * The usual evaluation takes the files for all that the cluster has. Two of its results stand although a fact is
+ * missing: a violation that only an unknown label could exempt, and one that the objects of the files cause in a list.
+ */
+import { type Admission, combinePhases } from '#authoring/simulate';
+import type { AdmissionRequest } from '#engine/kubernetes';
+import { type CompiledPolicies, canDeny, type Decision } from '#engine/policy';
+import type { FactSource } from '#runtime/facts';
+import { type TrialResult, trialRunner, type UnknownNamespace } from './fact-trial.ts';
+
+/** Names a check, a binding or a whole policy. */
+type Scope = Pick<Decision, 'policy'> & { readonly binding?: string | undefined; readonly check?: string | undefined };
+
+export interface OpenCheck extends Scope {
+  /** What is missing, and how to supply it. */
+  readonly cause: string;
+  /** What the policy would say if it selected the namespace. */
+  readonly objection?: Decision;
+  /** Whether the missing fact could make the cluster deny the request. */
+  readonly couldDeny: boolean;
+}
+
+/** What a list that may be incomplete gives: the objects of the files, an unknown fact, or no object. */
+export type ListAnswer = 'files' | 'unknown' | 'empty';
+
+export interface UnknownFacts {
+  readonly namespace: UnknownNamespace | undefined;
+  /** Returns a source in which the params and the objects by name that the files lack are unknown. */
+  source(lists: ListAnswer): FactSource;
+  /** The messages of the unknown facts that the sources have given so far. */
+  readonly causes: ReadonlySet<string>;
+  /** Whether a source was asked for a list that may be incomplete. */
+  hasOpenList(): boolean;
+}
+
+export type FindOpenChecks = (
+  request: AdmissionRequest,
+  usual: Admission,
+  unknown: UnknownFacts,
+) => Promise<readonly OpenCheck[]>;
+
+/** Whether two entries are about the same check. One without a check or a binding stands for all that it could have. */
+export function overlaps(first: Scope): (second: Scope) => boolean {
+  const agree = (one?: string, other?: string): boolean => one === undefined || other === undefined || one === other;
+  return (second) =>
+    first.policy === second.policy && agree(first.binding, second.binding) && agree(first.check, second.check);
+}
+
+export function isDenial({ action, ignored }: Decision): boolean {
+  return !ignored && (action === 'Deny' || action === 'Error');
+}
+
+export function openCheckFinder(compiled: CompiledPolicies): FindOpenChecks {
+  const runTrial = trialRunner(compiled);
+
+  return async (request, usual, unknown) => {
+    const { namespace } = unknown;
+    const { decisions, changes = [] } = combinePhases(usual);
+    const tryWith = (lists: ListAnswer) => runTrial(request, usual, unknown.source(lists), namespace);
+    const deniedUsually = (scope: Scope): boolean => decisions.filter(overlaps(scope)).some(isDenial);
+
+    const trial = await tryWith('files');
+    const open: OpenCheck[] = lackingFacts(trial, unknown).map((check) => ({
+      ...check,
+      couldDeny: deniedUsually(check) || hasDenyingBinding(check, compiled),
+    }));
+    const isNew = (scope: Scope): boolean => !open.some(overlaps(scope));
+
+    if (namespace) {
+      const unselected = ifSelected(trial, namespace.cause).filter(
+        (check) => !decisions.some(overlaps(check)) && !changes.some(overlaps(check)),
+      );
+      open.push(...unselected.filter(isNew));
+    }
+    if (!unknown.hasOpenList()) return open;
+
+    // Files cannot prove a list complete. So an object that passes with their list is not checked, but fails nothing.
+    const withoutObjects = await tryWith('empty');
+    const isCausedByFiles = (scope: Scope): boolean =>
+      decisions.some(overlaps(scope)) && !withoutObjects.decisions.some(overlaps(scope));
+    const byList = lackingFacts(await tryWith('unknown'), unknown).filter(
+      (check) => isNew(check) && !isCausedByFiles(check),
+    );
+    return [...open, ...byList.map((check) => ({ ...check, couldDeny: deniedUsually(check) }))];
+  };
+}
+
+/** Lists what a trial could not evaluate because of an unknown fact. */
+function lackingFacts(
+  { skipped, decisions }: TrialResult,
+  { causes, namespace }: UnknownFacts,
+): readonly Omit<OpenCheck, 'couldDeny'>[] {
+  const allCauses = [...causes, ...(namespace ? [namespace.cause] : [])];
+  const errors = [
+    ...skipped.map(({ policy, binding, cause }) => ({ policy, binding, check: undefined, text: cause.message })),
+    ...decisions.map(({ policy, binding, check, detail, message }) => ({
+      policy,
+      binding,
+      check,
+      text: detail ?? message,
+    })),
+  ];
+
+  return errors.flatMap(({ text, ...scope }) => {
+    const cause = allCauses.find((one) => text.includes(one));
+    return cause === undefined ? [] : [{ ...scope, cause }];
+  });
+}
+
+/** Lists what objects to the request, or patches it, in a trial where each binding selects the namespace. */
+function ifSelected({ decisions, patching }: TrialResult, cause: string): readonly OpenCheck[] {
+  const objections = decisions
+    .filter(({ ignored }) => !ignored)
+    .map((objection) => {
+      const { policy, binding, check } = objection;
+      return { policy, binding, check, cause, objection, couldDeny: isDenial(objection) };
+    });
+  return [...objections, ...patching.map((policy) => ({ policy, cause, couldDeny: false }))];
+}
+
+function hasDenyingBinding(scope: Scope, { validating }: CompiledPolicies): boolean {
+  return validating.some((policy) =>
+    policy.bindings.some(
+      (binding) => overlaps(scope)({ policy: policy.name, binding: binding.name }) && canDeny(policy, binding),
+    ),
+  );
+}
