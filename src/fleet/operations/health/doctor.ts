@@ -7,6 +7,7 @@ import pMap from 'p-map';
 import { formatShortWarning } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { once, plural } from '#engine/values';
+import { deliveryTo } from '#fleet/project';
 import { type Channel, type Cluster, digestFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { existingChannel } from '../documents/channels.ts';
@@ -22,6 +23,7 @@ import { presentPins } from '../rollout/pins.ts';
 import { suspensionLines } from '../rollout/suspensions.ts';
 import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
+import { lostChannelProblem } from '../state/lost-channel.ts';
 import { readState, type StateRequest } from '../state/read-state.ts';
 import {
   CheckSkipped,
@@ -85,8 +87,13 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
     functionFormat: once(async () => outage ?? askFunction(fleet)),
   };
 
+  const lossOf = async (cluster: string): Promise<string | undefined> =>
+    stored.clusters.has(cluster) || stored.unreadable.has(cluster)
+      ? undefined
+      : lostChannelProblem(fleet, cluster, deliveryTo(project.out));
   const examine = async (clusterName: string): Promise<Diagnosis['clusters'][number]> => {
-    const message = project.broken?.get(clusterName) ?? (await leakProblem(fleet, clusterName));
+    const message =
+      project.broken?.get(clusterName) ?? (await leakProblem(fleet, clusterName)) ?? (await lossOf(clusterName));
     if (message !== undefined)
       return { name: clusterName, findings: [{ check: 'cluster', result: 'failed', message }] };
 

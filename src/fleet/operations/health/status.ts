@@ -11,6 +11,7 @@ import { webhooksOf } from '#compiler/webhook';
 import type { Labels } from '#engine/kubernetes';
 import { allPolicies, viewOf } from '#engine/policy';
 import { once } from '#engine/values';
+import { deliveryTo } from '#fleet/project';
 import { type Channel, type Cluster, isCanary, isInEffect, type PolicySuspension, readChannel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { relevantChannelNames } from '../documents/clusters.ts';
@@ -25,6 +26,7 @@ import { olderPodsProblem } from '../pods/older-peers.ts';
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
+import { lostChannelProblem } from '../state/lost-channel.ts';
 import { lastRouting, readState } from '../state/read-state.ts';
 import { without } from '../without.ts';
 import { type Health, healthOf } from './cluster-health.ts';
@@ -105,13 +107,12 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     ([name]) => !stored.clusters.has(name) && !stored.unreadable.has(name),
   );
   const fix = await syncFix(fleet, stored.clusters);
-  const notConnected: Health = { state: 'pending', reason: `it is not connected yet: ${fix}` };
   const unusable = new Map([...stored.unreadable, ...(project.broken ?? [])]);
   const usable = [...stored.clusters].filter(([name]) => !unusable.has(name));
   const all: readonly ClusterStatus[] = [
     ...(await pMap(usable, ([name, cluster]) => examineCluster(fleet, name, cluster, survey), IN_PARALLEL)),
     ...[...unusable].map(([name, why]) => ({ name, channel: '-', tokens: 0, ...failing(why) })),
-    ...unconnected.map(([name, { channel = project.channel }]) => ({ name, channel, tokens: 0, ...notConnected })),
+    ...(await pMap(unconnected, ([name]) => unconnectedStatus(fleet, name, fix, probes), IN_PARALLEL)),
   ];
   const clusters = all.map((status) => (status.state === 'failing' ? { ...status, problem: status.reason } : status));
 
@@ -136,6 +137,16 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     healthy: hasNoFailure && !isUndecided,
     ...(isUndecided && { undecided: true }),
   };
+}
+
+/** Builds the status of a declared cluster that the store lacks. `fix` connects a new one. */
+async function unconnectedStatus(fleet: Fleet, name: string, fix: string, probes: boolean): Promise<ClusterStatus> {
+  const { project } = fleet;
+  const delivery = deliveryTo(project.out);
+  const lost = probes || delivery.kind === 'export' ? await lostChannelProblem(fleet, name, delivery) : undefined;
+
+  const health: Health = lost ? failing(lost) : { state: 'pending', reason: `it is not connected yet: ${fix}` };
+  return { name, channel: declaredIn(project, name)?.channel ?? project.channel, tokens: 0, ...health };
 }
 
 /**

@@ -21,7 +21,7 @@ import { type EndingException, endingExceptions } from '../rollout/time-warnings
 import { refuseConflicts } from '../rollout/views.ts';
 import { holdWarnings, revisionKeptBy, withHeldClusters } from './held-clusters.ts';
 import { imageWarnings } from './image-warnings.ts';
-import { newChannelWarnings } from './new-channels.ts';
+import { newChannelWarnings, refuseLostChannels } from './new-channels.ts';
 import { type SyncJob, type SyncRequest, syncWayOf } from './plan-channels.ts';
 import { type Publication, planPublication } from './plan-publication.ts';
 import { planRemovals, removeFolders } from './remove-folders.ts';
@@ -82,6 +82,7 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
 
   // Refuse what is wrong with the whole fleet.
   const selection = await selectClusters(fleet, request, stored);
+  await refuseLostChannels(fleet, delivery, selection);
   const commit = await checkFleet(fleet, request, selection);
 
   // Plan the revisions.
