@@ -17,7 +17,7 @@ prepare_job() {
   [[ $1 == sync ]] || return 0
 
   # This job must run after a failed deployment, and GitLab then runs it after failed tests too.
-  [[ $ACTION != sync ]] || job_test
+  [[ $ACTION != sync || $(input no-publish) == true ]] || job_test
 
   # GitLab cannot mask several lines, so the key is a variable of the type File, which holds a path.
   if [[ -f ${POSTERN_SIGNING_KEY:-} ]]; then POSTERN_SIGNING_KEY=$(< "$POSTERN_SIGNING_KEY"); fi

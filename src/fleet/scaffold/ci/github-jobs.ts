@@ -34,6 +34,8 @@ export const SCHEDULED = "github.event_name == 'schedule'";
 export const ROLLS_UP: string = `inputs.action == '${ROLL_UP_ACTION}'`;
 /** Pull requests from forks get no credentials. */
 const PROPOSED = 'github.event.pull_request.head.repo.full_name == github.repository';
+/** The runs that publish the files, or plan to. Only they test the files and deploy the function. */
+const PUBLISHES = "github.event_name != 'schedule' && (inputs.action || 'sync') == 'sync' && !inputs.no-publish";
 const RUNNER = { 'runs-on': 'ubuntu-latest', 'timeout-minutes': 30 };
 const NO_CREDENTIALS = { 'persist-credentials': false };
 const KEEP_CREDENTIALS = { 'persist-credentials': true };
@@ -65,7 +67,7 @@ export function testJob(values: ProjectValues): object {
 export function fleetJobs(context: JobContext): object {
   const { values, deployment } = context;
   return {
-    test: { if: "github.event_name != 'schedule' && (inputs.action || 'sync') == 'sync'", ...testJob(values) },
+    test: { if: PUBLISHES, ...testJob(values) },
     plan: planJob(context),
     deploy: deployment && deployJob(context, deployment),
     sync: syncJob(context),

@@ -52,6 +52,7 @@ export function pipelineText(values: ProjectValues, deployment: Deployment | und
 
 function rulesOf({ name, subfolder, rollUps }: ProjectValues) {
   const action = `$${namesOf(name).prefix}ACTION`;
+  const noPublish = `$${namesOf(name).prefix}NO_PUBLISH`;
   const policyActions = `/^(${POLICY_ACTIONS.join('|')})$/`;
   const notForSync = `/^(${[...POLICY_ACTIONS, ...(rollUps ? [ROLL_UP_ACTION] : [])].join('|')})$/`;
   const changes = subfolder && [`${subfolder}/**/*`, pipelinePath(name)];
@@ -60,7 +61,7 @@ function rulesOf({ name, subfolder, rollUps }: ProjectValues) {
     // Merge requests from forks get no credentials.
     proposedHere: { if: `${PROPOSED} && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_MERGE_REQUEST_PROJECT_ID`, changes },
     merged: { if: `${ON_DEFAULT_BRANCH} && $CI_PIPELINE_SOURCE == "push"`, changes },
-    syncByHand: { if: `${ON_DEFAULT_BRANCH} && ${action} == "sync"` },
+    syncByHand: { if: `${ON_DEFAULT_BRANCH} && ${action} == "sync" && ${noPublish} != "true"` },
     byHand: { if: `${ON_DEFAULT_BRANCH} && ${action} && ${action} !~ ${notForSync}` },
     policyByHand: { if: `${ON_DEFAULT_BRANCH} && ${action} =~ ${policyActions}` },
     rollUpByHand: { if: `${ON_DEFAULT_BRANCH} && ${action} == "${ROLL_UP_ACTION}"` },

@@ -5,7 +5,8 @@
 import { diffArrays } from 'diff';
 import type { MergeVersions as Versions } from '#authoring/files';
 
-const START_OF_STEP_OR_JOB = /^(?= {4}- | {2}[\w-]+:$)/m;
+/** Teams often change a job's runner, so that begins a part of its own too. */
+const START_OF_STEP_OR_JOB = /^(?= {4}- | {4}runs-on:| {2}[\w-]+:$)/m;
 const MARK = '# postern: before step';
 
 export function withStepMarks([yours, oldTemplate, newTemplate]: Versions): Versions {

@@ -49,3 +49,13 @@ it('nothing waits behind a roll-up, and it gets no signing key', () => {
   expect(gitlab['postern-rollup']).not.toHaveProperty('resource_group');
   expect(gitlab['postern-rollup'].environment.name).not.toBe(gitlab['postern-sync'].environment.name);
 });
+
+it('no-publish only updates the clusters: no test runs, and so no deployment, which needs it', () => {
+  const byHand = contextOf('workflow_dispatch', 'sync');
+
+  expect(jobsFor(byHand)).toEqual(['test', 'sync']);
+  expect(jobsFor({ ...byHand, inputs: { action: 'sync', 'no-publish': true } })).toEqual(['sync']);
+  expect(github.jobs.deploy.needs).toBe('test');
+  for (const job of ['postern-test', 'postern-deploy'])
+    expect(gitlab[job].rules.at(-1).if).toContain('$POSTERN_NO_PUBLISH != "true"');
+});
