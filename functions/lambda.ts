@@ -20,7 +20,7 @@ import { openBucket } from '#runtime/settings/bucket.ts';
 import { readLambdaPlatform } from '#runtime/settings/node-platform.ts';
 import { withUnsealingKey } from '#runtime/settings/secrets-manager.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
-import reserve from './reserve.mjs';
+import { reserve } from './reserve.ts';
 
 /**
  * How long the start waits for the secret and the store together. On demand a review is waiting, whose deadline is not

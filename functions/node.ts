@@ -6,7 +6,7 @@ import { readListenerSettings, readThreads } from '#runtime/settings/listener.ts
 import { choosePlatform } from '#runtime/settings/node-platform.ts';
 import { readNodeSettings } from '#runtime/settings/node-settings.ts';
 import { startSpanExport } from '#runtime/settings/span-export.ts';
-import reserve from './reserve.mjs';
+import { reserve } from './reserve.ts';
 
 const PLATFORM = choosePlatform(process.env);
 

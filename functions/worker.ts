@@ -4,7 +4,7 @@ import { misconfiguredApp, writeToConsole } from '#runtime/settings';
 import { createWorkerApp, openMetrics, type WorkerEnv } from '#runtime/settings/worker-app.ts';
 import { r2Store } from '#runtime/store/r2.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
-import reserve from './reserve.mjs';
+import { reserve } from './reserve.ts';
 
 function configure(env: WorkerEnv): Pick<App, 'fetch'> {
   try {

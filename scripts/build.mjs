@@ -3,7 +3,7 @@
  * esbuild's account of what is inside. `--only-worker` builds just the two Workers, for the tests that need no more.
  */
 import { chmod, copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { buildConsole } from './build/console.mjs';
@@ -15,8 +15,8 @@ const { lazySdkExtras, nodeZlib, requiredBuiltins, SDK_EXTRAS_SOURCE } = await i
 if (/^(21\.|22\.(\d|1[01])\.)/.test(process.versions.node))
   throw new Error(`postern cannot be built on Node ${process.versions.node}: use Node 20.19, or 22.12 or later`);
 
-/** A file of its own beside a function: `postern reserve` fills it. */
-const RESERVE = './reserve.mjs';
+/** The file that `postern reserve` writes beside a function. */
+const RESERVE = './reserve.local.mjs';
 
 /** Leaves these modules, which our source loads with `import()`, to files of their own in `folder`. */
 function lazyModules(names, folder) {
@@ -131,9 +131,6 @@ for (const { entry, file, make = build, ...options } of chosen) {
     `dist/${file}  ${kilobytes(bytes.length)} kB, ${kilobytes(gzipSync(bytes, { level: 9 }).length)} kB gzip`,
   );
 }
-
-for (const { file } of chosen.filter(({ external }) => external?.includes(RESERVE)))
-  await copyFile(join(root, 'functions', RESERVE), join(dist, dirname(file), RESERVE));
 
 if (!onlyWorker) {
   await writeFile(join(dist, 'meta/console.json'), JSON.stringify(await buildConsole(join(dist, 'console'))));

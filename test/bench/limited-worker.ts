@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
@@ -41,7 +41,6 @@ export async function startLimitedWorker(
   const bucket = serveBucket(store).listen(0, '127.0.0.1');
   await once(bucket, 'listening');
   await writeFile(join(folder, 'index.mjs'), script);
-  await copyFile('dist/worker/reserve.mjs', join(folder, 'reserve.mjs'));
   await writeFile(join(folder, 'config.capnp'), configOf((bucket.address() as AddressInfo).port, publicKey));
   const program: string = createRequire(import.meta.resolve('miniflare'))('workerd').default;
   const child = spawn(program, ['serve', 'config.capnp', '--control-fd=3'], {
@@ -94,7 +93,7 @@ const config :Workerd.Config = (
     (name = "bucket", external = (address = "127.0.0.1:${bucketPort}", http = ())),
     (name = "postern", worker = (
       compatibilityDate = "2026-04-01",
-      modules = [(name = "index.mjs", esModule = embed "index.mjs"), (name = "reserve.mjs", esModule = embed "reserve.mjs")],
+      modules = [(name = "index.mjs", esModule = embed "index.mjs")],
       bindings = [(name = "BUNDLES", r2Bucket = "bucket"), (name = "POSTERN_PUBLIC_KEYS", text = "${publicKey}")],
     )),
   ],

@@ -38,7 +38,7 @@ describe('the worker', () => {
       Object.values(outputs)
         .flatMap(({ imports }) => imports.map(({ kind, path }) => `${kind} ${path}`))
         .sort(),
-    ).toEqual(['dynamic-import ./sigstore.mjs', 'import-statement ./reserve.mjs']);
+    ).toEqual(['dynamic-import ./reserve.local.mjs', 'dynamic-import ./sigstore.mjs']);
   });
 
   it('never turns text into code, which Workers refuse', () => {

@@ -1,9 +1,10 @@
 import { execFile } from 'node:child_process';
-import { readdir, readFile } from 'node:fs/promises';
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { RESERVE_FILE } from '#fleet/project';
 import { prefixesFor } from '#runtime/bundle';
 import { NODE } from '../support/short-lived-node.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -32,7 +33,7 @@ function statementsOf(role: Record<string, unknown> = {}): readonly Statement[] 
 
 describe('packaging, offline', () => {
   it.each([
-    ['wrangler.toml', 'AdmissionReview', ['index.mjs', 'reserve.mjs']],
+    ['wrangler.toml', 'AdmissionReview', ['index.mjs']],
     ['wrangler.store.toml', 'violations/', ['index.mjs']],
   ])(
     'wrangler deploy --dry-run accepts %s',
@@ -50,6 +51,19 @@ describe('packaging, offline', () => {
     },
     60_000,
   );
+
+  it('wrangler uploads a reserve with the Worker', async () => {
+    const project = temporaryFolder('with-reserve');
+    await cp(join(root, 'dist/worker'), join(project, 'dist/worker'), { recursive: true });
+    await writeFile(join(project, 'dist/worker', RESERVE_FILE), 'export default {};');
+    const settings = await readFile(join(root, 'wrangler.toml'), 'utf8');
+    await writeFile(join(project, 'wrangler.toml'), settings.replace(/^\[build\]\n.*\n/m, ''));
+
+    const wrangler = join(root, 'node_modules/wrangler/bin/wrangler.js');
+    await run(NODE, [wrangler, 'deploy', '--dry-run', '--outdir', 'out'], { cwd: project, env: env() });
+
+    expect(await readdir(join(project, 'out'))).toContain(RESERVE_FILE);
+  }, 60_000);
 
   it.each(['false', 'true'])(
     'osls package accepts serverless.yml with POSTERN_VIOLATIONS=%s, and the role writes only what clusters send',

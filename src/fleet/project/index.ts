@@ -5,7 +5,7 @@ export { type ClusterCredential, generationIn, publicKeyOf, tokenVariable } from
 export { declareClusters, declareFields, declareLabel, declareTimeout, declareUrl } from './declare.ts';
 export { callFromHere } from './function-url.ts';
 export { defaultBranchOf, remoteOf, repositoryOf } from './git.ts';
-export { ignoredFiles, isAddable } from './ignored.ts';
+export { ignoredFiles, isAddable, keepOutOfGit, privatePathFor, RESERVE_FILE } from './ignored.ts';
 export type { KeyService } from './key-service.ts';
 export { type ManifestSource, manifestSourceOf } from './manifest-source.ts';
 export {

@@ -9,7 +9,7 @@ import { existsSync } from 'node:fs';
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { parseJson, stringAt } from '#engine/values';
-import { IMAGE_FILE, namesOf, SECRETS } from '#fleet/project';
+import { IMAGE_FILE, namesOf, RESERVE_FILE, SECRETS } from '#fleet/project';
 import { writeApplicationCheck } from './application-check.ts';
 import { gitLabRolesText } from './ci/gitlab-roles.ts';
 import { HOOK_TEXT, projectScript } from './ci/scripts.ts';
@@ -94,8 +94,7 @@ export function copyOf(folder: string, path: string): string {
  * Fills `postern/` in the project's `folder` from the package in `source`. `copies` are the paths that the platform
  * needs besides `COMMON_COPIES`.
  *
- * Existing copies are overwritten only with `force`, as in an upgrade. Generated files are always written. An existing
- * `reserve.mjs` always stays, because `postern reserve` may have filled it.
+ * Existing copies are overwritten only with `force`, as in an upgrade. Generated files are always written.
  */
 export async function copyBuilt(
   source: string,
@@ -105,9 +104,10 @@ export async function copyBuilt(
   force: boolean,
 ): Promise<void> {
   const plainCopies = new Set([...COMMON_COPIES, ...copies.filter((copy) => copy !== APPLICATION_SET)]);
-  const mayWrite = (_: string, to: string): boolean => !(basename(to) === 'reserve.mjs' && existsSync(to));
+  // The package's own functions can have the reserve of another project, with the file that makes Git ignore it.
+  const isBuilt = (path: string): boolean => ![RESERVE_FILE, '.gitignore'].includes(basename(path));
   for (const path of plainCopies) {
-    await cp(join(source, path), copyOf(folder, path), { recursive: true, force, filter: mayWrite });
+    await cp(join(source, path), copyOf(folder, path), { recursive: true, force, filter: isBuilt });
     if (SCRIPT_FOLDERS.includes(path)) await normalizeScriptLineEnds(copyOf(folder, path));
   }
 

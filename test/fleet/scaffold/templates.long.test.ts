@@ -165,7 +165,6 @@ describe('AWS, with every optional setting', () => {
     expect(Object.keys(unzipSync(await readFile(at('aws/.serverless/admission.zip'))))).toEqual([
       'postern/lambda/ecr.mjs',
       'postern/lambda/index.mjs',
-      'postern/lambda/reserve.mjs',
       'postern/lambda/sdk-extras.mjs',
       'postern/lambda/sigstore.mjs',
     ]);

@@ -66,7 +66,7 @@ export const connect: Verb = defineVerb({
       io.err(`saved ${url} in postern.yaml\n`);
     }
 
-    const code = await writeConnectionFiles(connected, args.text('out'), io);
+    const code = await writeConnectionFiles(connected, fleet.project, args.text('out'), io);
     if (isJson && code === 0) io.out(`${JSON.stringify(webhookUrls(connected), null, 2)}\n`);
     return code;
   },

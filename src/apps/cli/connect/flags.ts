@@ -54,7 +54,7 @@ export function rethrowWithAccessAdvice(error: Error): never {
 
 export const OUT_FLAG: Flag = {
   value: 'file',
-  help: 'where to write the webhook configurations; default <cluster>-webhooks.yaml; `-` is standard output',
+  help: 'where to write the webhook configurations; default <cluster>-webhooks.yaml, in a folder where Git ignores it; `-` is standard output',
 };
 
 /** The settings that flags give. Throws `InputError`. */

@@ -46,7 +46,7 @@ export const rotate: Verb = defineVerb({
 
     if (args.given('without-cluster')) {
       const prepared = await rotateWithoutCluster(fleet, name, args.given('again'));
-      const code = await writeConnectionFiles(prepared, args.text('out'), io);
+      const code = await writeConnectionFiles(prepared, fleet.project, args.text('out'), io);
       // Nobody looks at the webhooks before the old token ends, so only having seen generated ones rules others out.
       const { handWritten, applied } = prepared.plan.connection.record;
       if (code === 0) io.err(`${name} has two tokens: ${endTokenFix(name, handWritten || applied === undefined)}\n`);
@@ -67,7 +67,7 @@ export const rotate: Verb = defineVerb({
       io.err(`postern: ${name} still uses its old token. ${fix}.\n`);
       return 1;
     }
-    const code = await writeConnectionFiles(step, args.text('out'), io);
+    const code = await writeConnectionFiles(step, fleet.project, args.text('out'), io);
     if (code === 0) io.err(`After that, \`postern rotate ${name}\` again ends the old token.\n`);
     return code;
   },

@@ -8,7 +8,7 @@ import {
   type Preparation,
   usesOnlyHandWritten,
 } from '#fleet/operations';
-import { isAddable, isWithoutCluster } from '#fleet/project';
+import { isAddable, isWithoutCluster, type Project, privatePathFor } from '#fleet/project';
 import { FACTS_MAX_AGE_SECONDS } from '#snapshots';
 
 const HEADER = `# Made by postern. The addresses hold the secret token of the cluster: whoever has it can ask in the cluster's name.\n`;
@@ -17,7 +17,12 @@ const HEADER = `# Made by postern. The addresses hold the secret token of the cl
  * Writes the files, and says what to do with them. It writes no webhooks, and returns 3, when the function is not ready
  * for them. A user who writes webhooks by hand is not told to apply the generated ones.
  */
-export async function writeConnectionFiles(prepared: Preparation, out: string | undefined, io: Io): Promise<ExitCode> {
+export async function writeConnectionFiles(
+  prepared: Preparation,
+  project: Project,
+  out: string | undefined,
+  io: Io,
+): Promise<ExitCode> {
   const { plan, cluster, failure } = prepared;
   const { request, connection, served } = plan;
   const { name } = request;
@@ -26,7 +31,7 @@ export async function writeConnectionFiles(prepared: Preparation, out: string | 
 
   // Without the cluster, only a sender can store the first snapshot.
   const waitsForSender = failure?.isAboutFacts && isWithoutCluster(request.delivery);
-  if (!failure || waitsForSender) await writeFactsFile(prepared, io);
+  if (!failure || waitsForSender) await writeFactsFile(prepared, project, io);
   if (failure) {
     io.err(`postern: cannot serve ${name} yet: ${failure.reason}\nFix this, and run the command again.\n`);
     if (connection.isRotating)
@@ -37,7 +42,7 @@ export async function writeConnectionFiles(prepared: Preparation, out: string | 
   const isSeen = usesOnlyHandWritten(plan.observed.installed, cluster);
   const isHandWritten = request.asksForUrls || isSeen || isKnownAsHandWritten(prepared);
   const text = `${HEADER}${manifestText(plan.configurations)}`;
-  const file = out ?? `${name}-webhooks.yaml`;
+  const file = out ?? (await privatePathFor(`${name}-webhooks.yaml`, project, io));
   const byHand = `${handWrittenStep(prepared)}${isSeen ? '' : '. If the cluster has generated ones, apply it'}`;
   if (file === '-') io.out(text);
   else await writeSecretFile(file, text, isHandWritten ? byHand : applyStep(prepared, file), io);
@@ -76,7 +81,7 @@ function describeCluster({ plan: { request, observed, connection }, cluster }: P
 }
 
 /** Says how the function gets the cluster's facts, and writes the objects of its sender if it needs one. */
-async function writeFactsFile(prepared: Preparation, io: Io): Promise<void> {
+async function writeFactsFile(prepared: Preparation, project: Project, io: Io): Promise<void> {
   const { plan, cluster } = prepared;
   const { facts } = plan;
   const { name } = plan.request;
@@ -88,7 +93,7 @@ async function writeFactsFile(prepared: Preparation, io: Io): Promise<void> {
   const sender = [...namespaceObjectsFor(facts.objects.slice(0, 1)), ...facts.secrets, ...facts.objects];
   if (sender.length === 0) return;
 
-  const file = `${name}-facts.yaml`;
+  const file = await privatePathFor(`${name}-facts.yaml`, project, io);
   const text = manifestText(sender.map((object) => ({ object, comments: [] })));
   await writeSecretFile(file, text, applyStep(prepared, file), io);
 }

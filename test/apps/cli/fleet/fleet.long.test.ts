@@ -89,7 +89,6 @@ describe('init', () => {
     expect(await readdir(join(folder, 'cloud', 'postern', built))).toEqual([
       ...(built === 'lambda' ? ['ecr.mjs'] : []),
       'index.mjs',
-      'reserve.mjs',
       ...(built === 'lambda' ? ['sdk-extras.mjs'] : []),
       'sigstore.mjs',
     ]);
@@ -99,10 +98,10 @@ describe('init', () => {
     await init('cloud', '--store', 's3://bundles');
     const inCloud = (name: string): string => join(folder, 'cloud', 'postern', name);
     const before = await readFile(inCloud('postern.mjs'), 'utf8');
-    for (const name of ['postern.mjs', 'lambda/reserve.mjs']) await writeFile(inCloud(name), 'old');
+    for (const name of ['postern.mjs', 'lambda/reserve.local.mjs']) await writeFile(inCloud(name), 'old');
     expect(await init('cloud', '--upgrade')).toBe(0);
     expect(await readFile(inCloud('postern.mjs'), 'utf8')).toBe(before);
-    expect(await readFile(inCloud('lambda/reserve.mjs'), 'utf8')).toBe('old');
+    expect(await readFile(inCloud('lambda/reserve.local.mjs'), 'utf8')).toBe('old');
   });
 
   it('behind a Service of a cluster it has a certificate', async () => {

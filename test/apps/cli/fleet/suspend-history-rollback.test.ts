@@ -116,7 +116,7 @@ it.each([
   await world.sync([POLICIES]);
 
   const io = testIo();
-  await writeConnectionFiles(await rotateToken(world.fleet(), 'prod', {}), '-', io);
+  await writeConnectionFiles(await rotateToken(world.fleet(), 'prod', {}), world.project, '-', io);
   expect(io.errors()).toContain(`of stable, ${mode};`);
 });
 

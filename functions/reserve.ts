@@ -1,0 +1,9 @@
+/** Loads the reserve that `postern reserve` has written beside the function. Git ignores that file, so a clone lacks it. */
+import type { Reserve } from '#runtime/store/reserve.ts';
+
+const NO_RESERVE: Reserve = { time: '1970-01-01T00:00:00Z', objects: {} };
+
+// With `catch`, esbuild and so Wrangler accept the import of a file that does not exist.
+export const reserve: Reserve = await import('./reserve.local.mjs')
+  .then((module) => module.default)
+  .catch(() => NO_RESERVE);
