@@ -1,5 +1,6 @@
 /** The tables of `postern report` for a spreadsheet. */
 import { stringify } from 'csv-stringify/sync';
+import { groupsOf } from '#engine/values';
 import type { StandingRow } from './standing.ts';
 import type { Table } from './standing-tables.ts';
 import type { Summary } from './summary.ts';
@@ -7,16 +8,20 @@ import type { Summary } from './summary.ts';
 /**
  * Formats a table as CSV. A cell that a spreadsheet would run as a formula, such as `=1+1`, gets a leading `'`.
  *
- * Excel reads UTF-8 only after a byte order mark, which a script would take for a part of the first column's name. In
- * many countries it also begins a new cell at each `;`, so a formula after one gets the `'` too.
+ * In many countries, a spreadsheet splits at `;`. It then also takes a cell's quotes for text, so a `;`, a tab or a line
+ * break in a cell can begin another one. A formula after those gets the `'` too.
+ *
+ * Excel reads UTF-8 only after a byte order mark, which a script would take for a part of the first column's name.
  */
 export function csvText({ head, rows }: Table, isForExcel = false): string {
-  const text = stringify([head, ...rows], { escape_formulas: true, bom: isForExcel });
-  return isForExcel ? text.replace(/[;\n](?="*[=+@-])/g, "$&'") : text;
+  const asText = (cell: string): string => cell.replace(/[;\t\r\n](?=[ "]*[=+@\uff1d\uff0b\uff20\uff0d-])/g, "$&'");
+  return stringify([head, ...rows], { escape_formulas: true, bom: isForExcel, cast: { string: asText } });
 }
 
 /** One row for each violation of requests and day. */
 export function violationTable({ objects }: Summary): Table {
+  // Two bindings can give a request the same violation, and no column would tell their records apart.
+  const distinct = groupsOf(objects, ({ binding: _, ...shown }) => JSON.stringify(shown)).map(([first]) => first);
   return {
     head: [
       'cluster',
@@ -33,7 +38,7 @@ export function violationTable({ objects }: Summary): Table {
       'first',
       'last',
     ],
-    rows: objects.map((row) => [
+    rows: distinct.map((row) => [
       row.cluster,
       row.namespace ?? '',
       row.resource,

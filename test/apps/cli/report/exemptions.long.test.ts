@@ -278,7 +278,7 @@ it('check calls an excepted object allowed, and JSON keeps its warning', async (
   expect(JSON.parse(await check('-o', 'json'))).toMatchObject([{ result: 'warned' }]);
 });
 
-it('only a CSV for Excel has a byte order mark, and no formula after a semicolon', async () => {
+it('no CSV has a formula after a semicolon, and only one for Excel has a byte order mark', async () => {
   const batch = {
     violations: [{ ...record, action: 'Deny', message: 'ü;=1+1' }],
     reviews: 1,
@@ -287,7 +287,7 @@ it('only a CSV for Excel has a byte order mark, and no formula after a semicolon
   };
   const { report: run } = await projectOf(world, batch);
 
-  expect((await run('-o', 'csv')).out).toMatch(/^cluster,.*ü;=1/s);
+  expect((await run('-o', 'csv')).out).toMatch(/^cluster,.*ü;'=1/s);
   expect((await run('-o', 'csv', '--excel')).out).toMatch(/^\ufeffcluster,.*ü;'=1/s);
   expect((await run('-o', 'csv', '--excel', '--exemptions')).out).toMatch(/^\ufeffkind,/);
   expect((await run('--excel')).code).toBe(2);
