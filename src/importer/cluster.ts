@@ -10,6 +10,7 @@ import { groupResourceText, parseApiVersion } from '#engine/kubernetes';
 import { groupsOf, type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
 import { identityOf } from './folder/source.ts';
 import { IGNORE_LABEL } from './gatekeeper/match.ts';
+import { CONTROLLER_LABEL, isController } from './kyverno/exceptions/exception-flags.ts';
 import { isSettings } from './kyverno/settings.ts';
 import { ENGINE_GROUP, NO_POLICY } from './translate.ts';
 
@@ -45,7 +46,7 @@ export async function readWholeCluster(io: Io, context: string, known: KnownObje
   return withConfigMaps(io, context, await readClusterOriginals(io, context, true), known);
 }
 
-/** Adds Kyverno's settings to what was `read`, unless it has them, and the ConfigMaps that the project has copied. */
+/** Adds Kyverno's settings and flags to what was `read`, unless it has them, and the ConfigMaps that the project has copied. */
 export async function withConfigMaps(
   io: Io,
   context: string,
@@ -55,7 +56,8 @@ export async function withConfigMaps(
   const client = kubectlClient(io, context);
   const lacksSettings = [...read, ...saved].some(isKyvernos) && !read.some(isSettings);
   const settings = lacksSettings ? await readSettings(client, context) : [];
-  return withCopiedConfigMaps(client, context, [...read, ...settings], copies);
+  const controller = read.some(isController) ? [] : await readController(client, context, [...read, ...saved]);
+  return withCopiedConfigMaps(client, context, [...read, ...settings, ...controller], copies);
 }
 
 export function isKyvernos({ apiVersion }: Manifest): boolean {
@@ -99,7 +101,12 @@ export async function readEngines(
   const resources = engineResources(served).map(groupResourceText);
   const manifests = manifestsOf(await engineObjects(client, resources), context);
   const hasKyverno = resources.some((name) => name.endsWith('.kyverno.io'));
-  return hasKyverno ? [...manifests, ...(await readSettings(client, context))] : manifests;
+  if (!hasKyverno) return manifests;
+  return [
+    ...manifests,
+    ...(await readSettings(client, context)),
+    ...(await readController(client, context, manifests)),
+  ];
 }
 
 /** Reads the cluster's CustomResourceDefinitions. Throws `InputError`. */
@@ -176,4 +183,21 @@ async function nativeObjects(client: Lister): Promise<readonly JsonObject[]> {
 async function readSettings(client: Lister, context: string): Promise<readonly Manifest[]> {
   const objects = await client.list({ resource: 'configmaps', selector: 'app.kubernetes.io/component=config' });
   return manifestsOf(objects, context).filter(isSettings);
+}
+
+/**
+ * Finds the Deployment that has Kyverno's flags, if the `manifests` have a PolicyException. Without the right to list
+ * Deployments, the flags stay unknown. Throws `InputError`.
+ */
+async function readController(
+  client: Lister,
+  context: string,
+  manifests: readonly Manifest[],
+): Promise<readonly Manifest[]> {
+  if (!manifests.some(({ kind }) => kind === 'PolicyException')) return [];
+
+  const objects = await client
+    .list({ resource: 'deployments.apps', selector: CONTROLLER_LABEL.join('=') })
+    .catch((error: unknown) => (hasCode(error, 'forbidden') ? [] : Promise.reject(error)));
+  return manifestsOf(objects, context).filter(isController);
 }

@@ -8,6 +8,7 @@ import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { attempt, type Input, type NoteDifference, refuse, type Unsupported } from './input.ts';
 import { unique } from './kinds.ts';
+import type { ExceptionFlags } from './kyverno/exceptions/exception-flags.ts';
 import type { Settings } from './kyverno/settings.ts';
 import { isCostly, type KnownDifference, type NativePolicy, nativePolicy, type PolicyDraft } from './native.ts';
 
@@ -37,6 +38,8 @@ export interface ImportInventory {
   /** The definitions are all that a cluster has. */
   readonly isComplete: boolean;
   readonly settings: Settings;
+  /** Absent if Kyverno's flags are not known. */
+  readonly exceptionFlags?: ExceptionFlags | undefined;
   /** Whether ConfigMaps are looked up, so that none becomes a param. */
   readonly looksUpConfigMaps?: boolean;
   /** The time of the import, in milliseconds since the epoch. */

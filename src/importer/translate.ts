@@ -25,7 +25,8 @@ import { withLibraries } from './kyverno/cel/libraries.ts';
 import { fromMutatingPolicy, fromValidatingPolicy } from './kyverno/cel/policy.ts';
 import { fromClusterPolicy } from './kyverno/cluster-policy.ts';
 import { endOf, notesOnEnd } from './kyverno/exceptions/exception-ends.ts';
-import { exceptedPolicies } from './kyverno/exceptions/exceptions.ts';
+import { exceptionFlagsAmong, standingOf } from './kyverno/exceptions/exception-flags.ts';
+import { exceptedPolicies, isDoubtful } from './kyverno/exceptions/exceptions.ts';
 import { withExemptions } from './kyverno/exceptions/exemptions.ts';
 import { fromImageValidatingPolicy } from './kyverno/images/image-policy.ts';
 import { withDefaultingChecked } from './kyverno/mutate/defaulting.ts';
@@ -120,7 +121,14 @@ export function translate(
 export function collectInventory(manifests: readonly Manifest[], isComplete: boolean, now: number): ImportInventory {
   const documents = manifests.map((manifest) => new Input(manifest));
   const definitions = manifests.filter(({ kind }) => kind === 'CustomResourceDefinition').map(({ object }) => object);
-  return { documents, definitions, isComplete, settings: settingsAmong(manifests), now };
+  return {
+    documents,
+    definitions,
+    isComplete,
+    settings: settingsAmong(manifests),
+    exceptionFlags: exceptionFlagsAmong(manifests),
+    now,
+  };
 }
 
 /**
@@ -204,16 +212,24 @@ function unusedTemplate(template: Input, inventory: ImportInventory): readonly I
   return [leftOut(template, `no ${kind} uses it`)];
 }
 
+const DOUBT_NOTE =
+  "it reaches beyond its own namespace, and Kyverno may ignore it. To let its flags decide, add --context or the Deployment of Kyverno's admission controller";
+
 /**
  * Returns the notes on a PolicyException. The exception itself is translated with its policies, and a fault in its end
  * is reported there.
  */
 function exceptionRemarks(exception: Input, inventory: ImportInventory): readonly ImportEntry[] {
+  const standing = standingOf(exception.manifest, inventory.exceptionFlags);
+  if (standing.kind === 'ignored')
+    return remark(exception, `it is not imported, because Kyverno ignores it: ${standing.why}`);
+
   const unused = unusedException(exception, inventory);
   const notes = attempt(
     () => [
       ...notesOnEnd(exception, inventory.now),
       ...(unused.length === 0 ? notesIfEndless(exception, inventory) : []),
+      ...(unused.length === 0 && isDoubtful(exception, inventory) ? [DOUBT_NOTE] : []),
     ],
     () => [],
   );

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import type { Manifest } from '#compiler/manifest';
+import { isController } from '../kyverno/exceptions/exception-flags.ts';
 import { isSettings } from '../kyverno/settings.ts';
 import { engineOf } from '../originals/original.ts';
 import { ORIGINALS_FOLDER } from '../originals/saved.ts';
@@ -29,6 +30,7 @@ export async function readSavedOriginals(
     const surroundings = [
       ...read.filter(({ kind }) => ['CustomResourceDefinition', 'Namespace', 'SyncSet'].includes(kind)),
       ...read.filter(isSettings).slice(-1),
+      ...read.filter(isController).slice(-1),
     ];
     const hasEngine = known.some(
       ({ kind, name: resource }) => kind === 'CustomResourceDefinition' && engineOf(resource),

@@ -6,6 +6,7 @@
 import type { Manifest } from '#compiler/manifest';
 import { editAt, groupBy, stringAt, valueAt } from '#engine/values';
 import { Input } from '../input.ts';
+import { isController } from '../kyverno/exceptions/exception-flags.ts';
 import { exceptedPolicies } from '../kyverno/exceptions/exceptions.ts';
 import { isSettings } from '../kyverno/settings.ts';
 import { engineOf, isSupporting, originalNamespaceOf, originalOf } from '../originals/original.ts';
@@ -75,6 +76,7 @@ export function mergeSources(earlier: ImportSource | undefined, read: ImportSour
 /** Whether a document that is gone was removed for its own sake, and not along with its policy or its engine. */
 function isWithdrawn(gone: Manifest, { present, isCluster }: ImportSource): boolean {
   if (isSettings(gone)) return present.some(isSettings);
+  if (isController(gone)) return present.some(isController);
   if (gone.kind.endsWith('AdmissionPolicyBinding'))
     return present.some(
       ({ kind, name }) => `${kind}Binding` === gone.kind && name === stringAt(gone.object, 'spec', 'policyName'),

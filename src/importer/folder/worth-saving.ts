@@ -10,6 +10,7 @@ import { groupKind } from '../entry.ts';
 import { IGNORE_LABEL } from '../gatekeeper/match.ts';
 import { Input } from '../input.ts';
 import { unique } from '../kinds.ts';
+import { isController, reduceController } from '../kyverno/exceptions/exception-flags.ts';
 import { isSettings } from '../kyverno/settings.ts';
 import { withoutEmptyFields } from '../native.ts';
 import { engineOf, hasGeneratedPolicy } from '../originals/original.ts';
@@ -36,6 +37,7 @@ export function objectsToSave(
 
   const pick = (manifest: Manifest): readonly JsonObject[] => {
     if (manifest.kind === 'CustomResourceDefinition') return [reduceDefinition(manifest, needsSchema(manifest))];
+    if (isController(manifest)) return [reduceController(manifest)];
     const copy = params.find((param) => isCopyOf(param, manifest));
     if (copy) return [copy];
     return isRead(manifest) ? [reduceObject(manifest, now)] : [];

@@ -10,6 +10,7 @@ import { categoryOf, groupKind, type ImportEntry, type ImportInventory } from '.
 import { identityOf } from '../folder/source.ts';
 import { Input } from '../input.ts';
 import { appliesOneRule } from '../kyverno/earlier-rules.ts';
+import { doubtfulExceptions } from '../kyverno/exceptions/exceptions.ts';
 import { type Reduction, reductionOf } from '../kyverno/remaining.ts';
 import { isMutatingPolicy } from '../native.ts';
 import { collectInventory, NO_POLICY, translate } from '../translate.ts';
@@ -68,8 +69,15 @@ function whyMustStay(
   return (
     whyUntranslated(entry) ??
     whyNotEnforced(entry, inventory, enforcement, findCoverageDifference) ??
-    (enforcement && whyCopyDiffers(entry, inventory, enforcement))
+    (enforcement && whyCopyDiffers(entry, inventory, enforcement)) ??
+    whyExceptionsInDoubt(entry, inventory)
   );
+}
+
+function whyExceptionsInDoubt({ source }: ImportEntry, inventory: ImportInventory): string | undefined {
+  const names = doubtfulExceptions(source, inventory);
+  if (names.length === 0) return undefined;
+  return `Kyverno may ignore the PolicyException ${names.join(', ')}, which postern applies. The flags in the Deployment of Kyverno's admission controller would show that`;
 }
 
 /**

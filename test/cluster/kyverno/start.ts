@@ -12,6 +12,26 @@ import { programsOf } from '../harness/releases.ts';
 
 const KYVERNO = PEERS.find(({ name }) => name.startsWith('Kyverno'));
 
+const LABELS = { 'app.kubernetes.io/component': 'admission-controller' };
+/** Kyverno runs as a process. This Deployment only shows its flags to the import, as the chart's would. */
+const CONTROLLER = {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'kyverno-admission-controller', namespace: 'kyverno', labels: LABELS },
+  spec: {
+    replicas: 0,
+    selector: { matchLabels: LABELS },
+    template: {
+      metadata: { labels: LABELS },
+      spec: {
+        containers: [
+          { name: 'kyverno', image: 'kyverno', args: ['--enablePolicyException=true', '--exceptionNamespace=*'] },
+        ],
+      },
+    },
+  },
+};
+
 /** Resolves to how to uninstall it. */
 export async function startKyverno(cluster) {
   const source = await moduleProgram(inject('programs'), KYVERNO, console.log);
@@ -21,7 +41,10 @@ export async function startKyverno(cluster) {
   );
   await cluster.kubectl(['create', '--validate=false', '--recursive', '-f', join(source, KYVERNO.definitions)]);
   await vi.waitFor(() => cluster.kubectl(['wait', '--for=condition=Established', 'crd', '--all']), 300_000);
-  await cluster.kubectl(['create', '--validate=false', '-f', '-'], listOf([objects, await chartSettings(source)]));
+  await cluster.kubectl(
+    ['create', '--validate=false', '-f', '-'],
+    listOf([objects, await chartSettings(source), CONTROLLER]),
+  );
   const port = String(await freePort());
   const program = relative(await programsOf(CONTROLLERS_VERSION), join(inject('programs'), KYVERNO.program));
   const flags = {

@@ -2,8 +2,8 @@
  * Translates PolicyExceptions to conditions of the policies that they name (Kyverno pkg/engine/utils/exceptions.go). An
  * exception for the namespace `a` gives a match condition that the request is not in `a`.
  *
- * Those of `kyverno.io` have filters like a rule, and those of `policies.kyverno.io` have CEL. One that has ended is
- * left out. One that will end gets an `ending`, which ../../native.ts turns into an Exception. `check` and reports find
+ * Those of `kyverno.io` have filters like a rule, and those of `policies.kyverno.io` have CEL. One that has ended, or
+ * that Kyverno ignores, is left out. One that will end gets an `ending`, which ../../native.ts turns into an Exception. `check` and reports find
  * an imported exception by the name of its condition or variable, so those names must come from `#compiler/compile`.
  */
 
@@ -12,7 +12,7 @@ import { objectAt, objectsAt, stringAt, stringifyJson, stringsAt } from '#engine
 import { authored, authoredList, replaceInCode } from '../../authored.ts';
 import { documentsOf, type ImportInventory, readSpec } from '../../entry.ts';
 import { failingAsFalse, knownNamesOf } from '../../errors/guards.ts';
-import { Input, type NoteDifference } from '../../input.ts';
+import { attempt, Input, type NoteDifference } from '../../input.ts';
 import { identifier, literal, TRUE } from '../../ir/expr.ts';
 import { and, choose, not } from '../../ir/logic.ts';
 import { freeName, printCel } from '../../ir/print.ts';
@@ -27,6 +27,7 @@ import { filtersMatch, filtersOf } from '../match.ts';
 import { namespacesOf } from '../policy-metadata.ts';
 import { allHold, type KyvernoRule, ruleScopeOf } from '../rule.ts';
 import { endOf, hasEnded } from './exception-ends.ts';
+import { reachesOtherNamespaces, standingOf } from './exception-flags.ts';
 import { statedScope } from './stated-scope.ts';
 
 export interface Exception {
@@ -35,7 +36,7 @@ export interface Exception {
   readonly names: readonly boolean[];
 }
 
-/** Finds the exceptions of `kyverno.io` that name a rule, or a rule that autogen makes of it, and have not ended. */
+/** Finds the exceptions of `kyverno.io` that name a rule, or a rule that autogen makes of it, and are in force. */
 export function exceptionsFor({ policy, fields, inventory }: KyvernoRule): readonly Exception[] {
   const rule = fields.name.string();
   const policyName = [...namespacesOf(policy), policy.manifest.name].join('/');
@@ -43,7 +44,7 @@ export function exceptionsFor({ policy, fields, inventory }: KyvernoRule): reado
   const rules = [rule, `autogen-${rule}`.slice(0, 63), `autogen-cronjob-${rule}`.slice(0, 63)];
 
   return documentsOf(inventory, 'kyverno.io/PolicyException').flatMap((document) => {
-    if (!exceptedPolicies(document).includes(policyName) || hasEnded(document, inventory.now)) return [];
+    if (!exceptedPolicies(document).includes(policyName) || !isInForce(document, inventory)) return [];
 
     const entries = document
       .at('spec', 'exceptions')
@@ -56,6 +57,33 @@ export function exceptionsFor({ policy, fields, inventory }: KyvernoRule): reado
     const names = rules.map((name) => globs.some((glob) => globMatches(glob, name)));
     return names.includes(true) ? [{ document, names }] : [];
   });
+}
+
+function isInForce(exception: Input, { now, exceptionFlags }: ImportInventory): boolean {
+  return standingOf(exception.manifest, exceptionFlags).kind !== 'ignored' && !hasEnded(exception, now);
+}
+
+/** Whether an exception is imported although Kyverno may ignore it, and would then let one team exempt another's objects. */
+export function isDoubtful(exception: Input, { now, exceptionFlags }: ImportInventory): boolean {
+  const { manifest } = exception;
+  const isUnknown = standingOf(manifest, exceptionFlags).kind === 'unknown' && reachesOtherNamespaces(manifest);
+  return (
+    isUnknown &&
+    !attempt(
+      () => hasEnded(exception, now),
+      () => true,
+    )
+  );
+}
+
+/** Lists the exceptions of a policy of Kyverno for which `isDoubtful` holds, each as `<namespace>/<name>`. */
+export function doubtfulExceptions({ manifest }: Input, inventory: ImportInventory): readonly string[] {
+  const [group] = manifest.apiVersion.split('/');
+  const names = [manifest.name, `${manifest.namespace}/${manifest.name}`];
+  return documentsOf(inventory, `${group}/PolicyException`)
+    .filter((exception) => exceptedPolicies(exception).some((name) => names.includes(name)))
+    .filter((exception) => isDoubtful(exception, inventory))
+    .map(({ manifest: { namespace, name } }) => (namespace ? `${namespace}/${name}` : name));
 }
 
 function endingOf(source: Input, { now }: ImportInventory): Ending | undefined {
@@ -164,13 +192,13 @@ interface CelException {
   readonly scope: readonly string[];
 }
 
-/** Reads the exceptions of `policies.kyverno.io` that name a policy with its kind, and have not ended. */
+/** Reads the exceptions of `policies.kyverno.io` that name a policy with its kind, and are in force. */
 function celExceptionsOf(policy: Input, inventory: ImportInventory): readonly CelException[] {
   const { manifest } = policy;
   // What these lists do for an ImageValidatingPolicy is not translated.
   const lists = manifest.kind.includes('Image') ? [] : Object.values(LISTS);
   return documentsOf(inventory, 'policies.kyverno.io/PolicyException').flatMap((document) => {
-    if (!exceptedPolicies(document).includes(manifest.name) || hasEnded(document, inventory.now)) return [];
+    if (!exceptedPolicies(document).includes(manifest.name) || !isInForce(document, inventory)) return [];
     const spec = readSpec(document);
     const references = spec
       .at('policyRefs')
