@@ -14,6 +14,7 @@ spec:
   validations:
   - expression: object.spec.?replicas.orValue(0) <= int(params.data.max)
     messageExpression: "'a Deployment may have at most ' + params.data.max + ' replicas here'"
+    reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

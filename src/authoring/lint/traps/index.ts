@@ -24,6 +24,7 @@ import { namelessDeletion } from './collections.ts';
 import { foughtController } from './controllers.ts';
 import { blockedDeletion } from './deletions.ts';
 import { deletedByForce, excusedSubresource } from './earlier-imports.ts';
+import { forcedApply } from './forced-apply.ts';
 import { nameBeforeGeneration } from './generated-names.ts';
 import { immutableWords } from './immutable-words.ts';
 import { expressionInMessage } from './message-texts.ts';
@@ -71,6 +72,7 @@ export const TRAPS: readonly Trap[] = [
   nameBeforeGeneration,
   selectorWithoutLabels,
   deletedByForce,
+  forcedApply,
   immutableWords,
   excusedSubresource,
 ];

@@ -70,7 +70,9 @@ describe.each<readonly [string, readonly Row[]]>([
       ],
       [
         'labels that only one of the kinds always has',
-        check('object.metadata.labels.?a.orValue("") == "b"', { rule: PODS.replace('pods', 'namespaces, pods') }),
+        check('object.metadata.labels.?a.orValue("") == "b"', {
+          rule: PODS.replace('pods', 'namespaces, pods').replace(', UPDATE', ''),
+        }),
         'an object without `metadata.labels` is denied with an error',
       ],
       ['labels behind has()', check('!has(object.metadata.labels) || !("a" in object.metadata.labels)')],
