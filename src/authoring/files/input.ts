@@ -3,7 +3,7 @@
 import { basename, resolve } from 'node:path';
 import { type Io, oneLine, someOf } from '#authoring/output';
 import { readYaml } from '#compiler/manifest';
-import type { Source } from '#engine/diagnostics';
+import type { Diagnostic, Source } from '#engine/diagnostics';
 import { groupBy, stringAt } from '#engine/values';
 import {
   excluding,
@@ -51,7 +51,7 @@ export async function readManifests(
     if (text.startsWith('{"signatures":[')) return 'documents of a store';
     const owner = packages.ownerOf(path);
     if (!owner || owner.embedded.includes(resolve(path)) || (owner.kind === 'chart' && !text.includes('{{')))
-      return mentionsObject(text) || /^apiVersion: *postern/im.test(text) ? undefined : 'no Kubernetes object';
+      return mayHoldObject({ name: path, text }) ? undefined : 'no Kubernetes object';
     if (!mentionsPolicy(text)) return 'patches and templates';
     return `policies that only \`${renderCommand(owner)}\` renders; pass its output as \`-\``;
   };
@@ -72,6 +72,16 @@ export async function readManifests(
   }
   if (sources.length === 0) throw new NoManifests(`found no Kubernetes object in \`${paths.join('`, `')}\``);
   return sources;
+}
+
+function mayHoldObject(file: Source): boolean {
+  if (mentionsObject(file.text) || /^apiVersion: *postern/im.test(file.text)) return true;
+  return !/\.json$/i.test(file.name) && isBrokenYaml(file, readYaml(file).diagnostics);
+}
+
+/** Whether a file cannot be parsed, so that nobody can tell what it was meant to hold. A template is no YAML on purpose. */
+export function isBrokenYaml({ text }: Source, diagnostics: readonly Diagnostic[]): boolean {
+  return !/\{[{%]/.test(text) && diagnostics.some(({ code }) => code === 'yaml-syntax');
 }
 
 /** Whether a text has a field that every Kubernetes object has, in YAML or JSON. A JSON Schema has an object as its value. */
