@@ -36,8 +36,9 @@ export {
   type ClusterViolations,
   type ObjectViolation,
   objectText,
+  requestText,
   type Summary,
   summaryOf,
+  violationRows,
   warningPolicies,
-  withoutDays,
 } from './summary.ts';

@@ -3,14 +3,15 @@
 import { DAY_MS, plural } from '#engine/values';
 import { html, Markup } from './markup.ts';
 import { patchesSection } from './patches-page.ts';
-import { countExceptedApart, type ShownActions, type ShownCount, showAction } from './shown-action.ts';
+import { countExceptedApart, countShown, type ShownActions, type ShownCount, showAction } from './shown-action.ts';
 import {
   type ObjectViolation,
+  operationNote,
   type PolicySummary,
   type Summary,
   total,
+  violationRows,
   warningPolicies,
-  withoutDays,
 } from './summary.ts';
 
 /** The first and the last day, `2026-12-17`. */
@@ -50,10 +51,11 @@ export function reportPage(
   const { clusters, reviews, dropped, objects, unmatched } = summary;
   const { policies, byNamespace, byCluster, byDay } = countExceptedApart(summary);
   const warned = warningPolicies(summary);
-  const sums = RESULTS.map(([name, count]) => {
-    const sum = policies.reduce((all, { actions }) => all + count(actions), 0);
-    return html`<div><dt><i class="${name}"></i>${name}</dt><dd>${sum}</dd></div>`;
-  });
+  const all = countShown(objects);
+  const unit = all.countsViolations ? ' (violations)' : '';
+  const sums = RESULTS.map(
+    ([name, count]) => html`<div><dt><i class="${name}"></i>${name}${unit}</dt><dd>${count(all.actions)}</dd></div>`,
+  );
   const page = html`<!doctype html>
 <html lang="en">
 <head>
@@ -97,18 +99,18 @@ ${unused(summary)}${violations(objects)}${patchesSection(summary.patches)}${stan
 
 /** One column for each day, with those that have no violations. */
 function columns(byDay: readonly ShownCount[], { from, to }: Days): Markup {
-  const counts = new Map(byDay.map(({ name, actions }) => [name, actions]));
+  const counts = new Map(byDay.map((row) => [row.name, row]));
   const names: string[] = [];
   for (let time = Date.parse(from); time <= Date.parse(to); time += DAY_MS)
     names.push(new Date(time).toISOString().slice(0, 10));
   const most = Math.max(1, ...byDay.map(({ actions }) => total(actions)));
   const step = Math.ceil(names.length / 8);
   return html`<div class="days">${names.map((name, index) => {
-    const actions = counts.get(name);
+    const { actions } = counts.get(name) ?? {};
     const sum = actions ? total(actions) : 0;
     // From the last day back, so that it has its label.
     const label = (names.length - 1 - index) % step === 0 ? name.slice(5) : '';
-    return html`<div title="${describe(name, actions)}"><b>${step === 1 && sum > 0 ? sum : ''}</b>${bar(actions, most, true)}<span>${label}</span></div>`;
+    return html`<div title="${describe(name, counts.get(name))}"><b>${step === 1 && sum > 0 ? sum : ''}</b>${bar(actions, most, true)}<span>${label}</span></div>`;
   })}</div>`;
 }
 
@@ -116,8 +118,8 @@ function bars(title: string, counts: readonly ShownCount[], nameless: string): M
   const shown = counts.slice(0, MOST_BARS);
   const most = Math.max(1, ...shown.map(({ actions }) => total(actions)));
   const rows = shown.map(
-    ({ name, actions }) =>
-      html`<li title="${describe(name || nameless, actions)}"><span>${name || nameless}</span>${bar(actions, most, false)}<b>${total(actions)}</b></li>`,
+    (row) =>
+      html`<li title="${describe(row.name || nameless, row)}"><span>${row.name || nameless}</span>${bar(row.actions, most, false)}<b>${total(row.actions)}${row.countsViolations ? ' violations' : ''}</b></li>`,
   );
   const more = counts.length > shown.length ? html`<p>and ${counts.length - shown.length} more</p>` : '';
   return html`<section><h2>${title}</h2>${rows.length === 0 ? html`<p>None.</p>` : html`<ul class="bars">${rows}</ul>`}${more}</section>`;
@@ -139,11 +141,12 @@ function bar(actions: ShownActions | undefined, most: number, isUpright: boolean
   return html`<svg viewBox="0 0 ${isUpright ? '10 100' : '100 10'}" preserveAspectRatio="none" aria-hidden="true">${parts}</svg>`;
 }
 
-function describe(name: string, actions: ShownActions | undefined): string {
+function describe(name: string, row: ShownCount | undefined): string {
+  const { actions, countsViolations } = row ?? {};
   const parts = RESULTS.flatMap(([result, count]) =>
     actions && count(actions) > 0 ? [`${count(actions)} ${result}`] : [],
   );
-  return `${name}: ${parts.join(', ') || 'none'}`;
+  return `${name}: ${parts.join(', ') || 'none'}${countsViolations ? ' (violations, not requests)' : ''}`;
 }
 
 function unused({ unusedExceptions, unusedChecks }: Summary): Markup {
@@ -165,17 +168,19 @@ function hits({ name, wouldHit }: PolicySummary): Markup {
 }
 
 function violations(objects: readonly ObjectViolation[]): Markup {
-  const rows = withoutDays(objects);
-  const shown = rows.slice(0, MOST_ROWS).map(
-    ({ cluster, resource, namespace, name, policy, action, message, count, time }) => html`<tr>
-<td class="number">${count}</td>
-<td><i class="${RESULT_OF[showAction({ action, message })]}"></i>${RESULT_OF[showAction({ action, message })]}</td>
-<td>${[namespace, name].filter((text) => text !== undefined).join('/') || '-'}<small>${resource} in ${cluster}</small></td>
+  const rows = violationRows(objects, (one) => JSON.stringify([one.policy, RESULT_OF[showAction(one)], one.message]));
+  const shown = rows.slice(0, MOST_ROWS).map(({ records: [first], count, countsViolations, day }) => {
+    const { cluster, resource, namespace, name, policy, message } = first;
+    const result = RESULT_OF[showAction(first)];
+    return html`<tr>
+<td class="number">${countsViolations ? plural(count, 'violation') : count}</td>
+<td><i class="${result}"></i>${result}</td>
+<td>${[namespace, name].filter((text) => text !== undefined).join('/') || '-'}<small>${resource} in ${cluster}${operationNote(first)}</small></td>
 <td>${message}<small>${policy}</small></td>
-<td>${time.slice(0, 10)}</td>
+<td>${day}</td>
 </tr>
-`,
-  );
+`;
+  });
   const more =
     rows.length > MOST_ROWS
       ? html`<p>And ${rows.length - MOST_ROWS} more: <code>postern report --output json</code> has all.</p>`

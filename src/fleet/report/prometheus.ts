@@ -1,4 +1,6 @@
 /** A report in the text format of Prometheus, version 0.0.4: for the textfile collector of node_exporter, or a Pushgateway. */
+import { groupsOf } from '#engine/values';
+import { countRequests } from './request-count.ts';
 import type { FilteredAudit, PolicyInfo } from './standing.ts';
 import type { ObjectViolation } from './summary.ts';
 
@@ -45,11 +47,11 @@ export function prometheusText(
     ),
     gauge(
       'postern_report_requests',
-      'Requests that policies objected to in the period of the report.',
-      requests.map(({ cluster, namespace = '', policy, action, count }) => [
-        { ...labelsOf(cluster, namespace, policy), action },
-        count,
-      ]),
+      'Requests that policies objected to in the period of the report. Violations, where records cannot be joined.',
+      groupsOf(requests, (one) => JSON.stringify([one.cluster, one.namespace, one.policy, one.action])).map((group) => {
+        const [{ cluster, namespace = '', policy, action }] = group;
+        return [{ ...labelsOf(cluster, namespace, policy), action }, countRequests(group).count];
+      }),
     ),
     // A further label on the metrics above would replace their series, and so reset the alerts that use them.
     gauge(

@@ -2,7 +2,8 @@
 import { notedExceptions } from '#engine/policy';
 import { groupBy } from '#engine/values';
 import type { Violation } from '#runtime/bundle';
-import type { Count, ObjectViolation, Summary } from './summary.ts';
+import { countByAction } from './request-count.ts';
+import { ACTIONS, type Count, type ObjectViolation, type Summary } from './summary.ts';
 
 export type ShownAction = Violation['action'] | 'Excepted';
 export type ShownActions = Readonly<Record<ShownAction, number>>;
@@ -17,22 +18,18 @@ export function showAction({ action, message }: Pick<Violation, 'action' | 'mess
   return hasPassed && notedExceptions(message).length > 0 ? 'Excepted' : action;
 }
 
+/** Counts requests by the action that is shown for them. */
+export function countShown(violations: readonly ObjectViolation[]): Omit<ShownCount, 'name'> {
+  return countByAction(violations, [...ACTIONS, 'Excepted'], showAction);
+}
+
 /** Returns the counts of a summary with the excepted requests apart. JSON keeps those in `Warn` and `Audit`. */
 export function countExceptedApart(
   summary: Summary,
 ): Readonly<Record<'policies' | 'byNamespace' | 'byCluster' | 'byDay', readonly ShownCount[]>> {
-  const excepted = summary.objects.filter((violation) => showAction(violation) === 'Excepted');
-
   const split = (counts: readonly Count[], getName: (violation: ObjectViolation) => string): readonly ShownCount[] => {
-    const byName = groupBy(excepted, getName);
-    return counts.map((row) => {
-      const actions = { ...row.actions, Excepted: 0 };
-      for (const { action, count } of byName.get(row.name) ?? []) {
-        actions[action] -= count;
-        actions.Excepted += count;
-      }
-      return { ...row, actions };
-    });
+    const byName = groupBy(summary.objects, getName);
+    return counts.map(({ countsViolations: _, ...row }) => ({ ...row, ...countShown(byName.get(row.name) ?? []) }));
   };
 
   return {

@@ -7,10 +7,11 @@ import {
   namesValues,
   notedExceptions,
 } from '#engine/policy';
-import { groupBy, order } from '#engine/values';
+import { type Group, groupBy, groupsOf, order } from '#engine/values';
 import type { Violation, ViolationBatch } from '#runtime/bundle';
 import { isDeniedNow, type PolicyVersions } from './denied-now.ts';
 import { type PatchSummary, patchSummaryOf } from './patch-summary.ts';
+import { countByAction, countRequests, type RequestCount } from './request-count.ts';
 
 /** The merged batches of one cluster, and the policies that it runs. */
 export interface ClusterViolations extends PolicyVersions {
@@ -56,6 +57,8 @@ export type Actions = Readonly<Record<Violation['action'], number>>;
 export interface Count {
   readonly name: string;
   readonly actions: Actions;
+  /** Set if the records do not show which violations share a request. `actions` then counts violations. */
+  readonly countsViolations?: true;
 }
 
 export interface PolicySummary extends Count {
@@ -78,7 +81,7 @@ export interface ObjectViolation extends Violation {
 /** How the function begins the message of a suspended validation. */
 const SUSPENDED = '(suspended until ';
 
-const NO_ACTIONS: Actions = { Deny: 0, Warn: 0, Audit: 0, Error: 0, Undecided: 0 };
+export const ACTIONS: readonly Violation['action'][] = ['Deny', 'Warn', 'Audit', 'Error', 'Undecided'];
 
 /** `isKept` filters the violations and patches. What is unused or unmatched is still judged by all of them. */
 export function summaryOf(
@@ -208,11 +211,7 @@ export function warningPolicies({ policies }: Summary): readonly PolicySummary[]
 /** The most frequent first. */
 function counts(violations: readonly ObjectViolation[], nameOf: (violation: ObjectViolation) => string): Count[] {
   return [...groupBy(violations, nameOf)]
-    .map(([name, group]) => {
-      const actions = { ...NO_ACTIONS };
-      for (const { action, count } of group) actions[action] += count;
-      return { name, actions };
-    })
+    .map(([name, group]) => ({ name, ...countByAction(group, ACTIONS, ({ action }) => action) }))
     .sort((a, b) => total(b.actions) - total(a.actions) || order(a.name, b.name));
 }
 
@@ -238,16 +237,36 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((result, number) => result + number, 0);
 }
 
-/** One entry for what happened on several days, with its last day. The most frequent first. */
-export function withoutDays(objects: readonly ObjectViolation[]): readonly ObjectViolation[] {
-  const found = new Map<string, ObjectViolation>();
-  for (const violation of objects) {
-    const { time, last: _, count, byWorkload, ...what } = violation;
-    const key = JSON.stringify(what);
-    const known = found.get(key);
-    const last = known && known.time > time ? known.time : time;
-    const mark = (byWorkload ?? known?.byWorkload) && { byWorkload: true as const };
-    found.set(key, { ...what, ...mark, time: last, count: count + (known?.count ?? 0) });
-  }
-  return [...found.values()].sort((a, b) => b.count - a.count);
+/** The records that a report shows in one row. */
+export interface ViolationRow extends RequestCount {
+  /** The most frequent first. */
+  readonly records: Group<ObjectViolation>;
+  /** The last day, as `2027-01-31`. */
+  readonly day: string;
+}
+
+/** Makes a row for each object and operation, and for each value of `keyOf`. The most frequent first. */
+export function violationRows(
+  objects: readonly ObjectViolation[],
+  keyOf: (violation: ObjectViolation) => string = () => '',
+): readonly ViolationRow[] {
+  const groups = groupsOf(objects, (violation) => `${requestText(violation)} ${keyOf(violation)}`);
+  const lastDay = (records: readonly ObjectViolation[]): string =>
+    records
+      .map(({ time }) => time.slice(0, 10))
+      .sort()
+      .at(-1) ?? '';
+
+  return groups
+    .map((records) => ({ records, day: lastDay(records), ...countRequests(records) }))
+    .sort((a, b) => b.count - a.count);
+}
+
+/** Like `objectText`, with the operation unless it is a creation: `prod: pods shop/web (update)`. */
+export function requestText(violation: ObjectViolation): string {
+  return `${objectText(violation)}${operationNote(violation)}`;
+}
+
+export function operationNote({ operation }: Violation): string {
+  return operation === 'CREATE' || operation === '' ? '' : ` (${operation.toLowerCase()})`;
 }

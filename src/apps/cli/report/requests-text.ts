@@ -4,12 +4,12 @@ import { type Io, oneLine, table, wrap } from '#authoring/output';
 import { plural } from '#engine/values';
 import {
   countExceptedApart,
-  objectText,
   type PatchSummary,
+  requestText,
   type ShownCount,
   type Summary,
+  violationRows,
   warningPolicies,
-  withoutDays,
 } from '#fleet/report';
 
 /** The most rows that a table shows, and the most objects for one policy. */
@@ -57,17 +57,20 @@ export function printRequests(summary: Summary, period: string, io: Io): void {
 
 /** The most frequent first. An error denies too, unless its policy ignores failures. */
 function printDenied({ objects }: Summary, io: Io): void {
-  const denials = withoutDays(objects.filter(({ action }) => action === 'Deny' || action === 'Error'));
+  const denials = violationRows(objects.filter(({ action }) => action === 'Deny' || action === 'Error'));
   if (denials.length === 0) return;
 
   io.out('\ndenied, or failed with an error:\n');
-  for (const denial of denials.slice(0, MOST_ROWS)) {
-    const { policy, message, count, time } = denial;
-    const reason = wrap(oneLine(`${policy}: ${message}`), 96).map((line) => `    ${line}\n`);
-    const others = denial.byWorkload ? ' or others of its workload' : '';
+  for (const { records, count, countsViolations, day } of denials.slice(0, MOST_ROWS)) {
+    const others = records.some(({ byWorkload }) => byWorkload) ? ' or others of its workload' : '';
     io.out(
-      `  ${objectText(denial)}${others}, ${plural(count, 'time')}, last on ${time.slice(0, 10)}\n${reason.join('')}`,
+      `  ${requestText(records[0])}${others}, ${plural(count, countsViolations ? 'violation' : 'time')}, last on ${day}\n`,
     );
+
+    const reasons = [...new Set(records.map(({ policy, message }) => oneLine(`${policy}: ${message}`)))];
+    const lines = reasons.slice(0, MOST_ROWS).flatMap((reason) => wrap(reason, 96));
+    if (reasons.length > MOST_ROWS) lines.push(`and ${plural(reasons.length - MOST_ROWS, 'more reason')}`);
+    io.out(lines.map((line) => `    ${line}\n`).join(''));
   }
   if (denials.length > MOST_ROWS) io.out(`  and ${denials.length - MOST_ROWS} more\n`);
 }
@@ -97,10 +100,11 @@ function printTable(head: readonly string[], rows: readonly (readonly string[])[
 
 function printCounts(title: string, counts: readonly (ShownCount & { readonly objects?: number })[], io: Io): void {
   const hasExcepted = counts.some(({ actions }) => actions.Excepted > 0);
-  const rows = counts.map(({ name, actions, objects }) => {
+  const rows = counts.map(({ name, actions, objects, countsViolations }) => {
     const numbers = [actions.Deny, actions.Warn, actions.Audit, actions.Error + actions.Undecided];
     if (hasExcepted) numbers.push(actions.Excepted);
-    return [name || (NAMELESS[title] ?? ''), ...[...numbers, ...(objects === undefined ? [] : [objects])].map(String)];
+    const figures = [...numbers, ...(objects === undefined ? [] : [objects])].map(String);
+    return [name || (NAMELESS[title] ?? ''), ...figures, ...(countsViolations ? ['(violations, not requests)'] : [])];
   });
   const head = [
     title,

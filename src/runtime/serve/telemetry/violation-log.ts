@@ -123,10 +123,12 @@ function collectReview({ batches, patches, stored, now }: LogParts, cluster: str
 
   pending.reviews += 1;
   pending.dropped += review.moreDecisions ?? 0;
+  // Reports recognise the violations of one request by their time.
+  const time = now();
   for (const violation of violationsOf(review)) {
     const key = JSON.stringify(withoutGeneratedName(violation));
     const isNew = !stored.has(cluster, key, now());
-    batches.count(pending, key, { time: new Date(now()).toISOString(), ...violation, count: 1 }, isNew);
+    batches.count(pending, key, { time: new Date(time).toISOString(), ...violation, count: 1 }, isNew);
   }
   patches.add(cluster, review, now());
 }
