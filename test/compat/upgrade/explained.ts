@@ -4,6 +4,10 @@ import { VERSION } from './release.ts';
 
 /** Each is `[differences, words of their entry]`. */
 const EXPLANATIONS = [
+  [/^policies[\w-]*\.yml: jobs\.test\.if: .* -> .* && !inputs\.no-publish"$/, '`no-publish` only updates'],
+  [/^policies\.yml: [\w-]*postern-(?:test|deploy)\.rules\[.*_ACTION == \\"sync\\"/, '`no-publish` only updates'],
+  [/^wrangler\.toml: \[\[rules\]\] globs = \["reserve(?:\.local)?\.mjs"\]/, '`reserve.local.mjs`'],
+  [/^exit code of lint with an error in a policy: 0 -> 1$/, 'not valid YAML is an error'],
   // From 0.13.0.
   [/^policies[\w-]*\.yml: on\.workflow_dispatch\.inputs\.action\.options\["resign"\]: none/, 'the action `resign`'],
   [
