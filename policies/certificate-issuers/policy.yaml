@@ -34,15 +34,23 @@ spec:
     expression: object.?spec.?issuerRef.?kind.orValue('')
   - name: group
     expression: object.?spec.?issuerRef.?group.orValue('')
+  - name: oldKind
+    expression: oldObject.?spec.?issuerRef.?kind.orValue('')
+  - name: oldGroup
+    expression: oldObject.?spec.?issuerRef.?group.orValue('')
+  # Each list has the spellings of one value.
+  - name: defaultKind
+    expression: "[dyn('Issuer'), dyn(''), dyn(null)]"
+  - name: defaultGroup
+    expression: "[dyn('cert-manager.io'), dyn(''), dyn(null)]"
   # External issuers have cluster-wide kinds of their own, so only cert-manager's Issuer is known to belong to the namespace.
   - name: isOwn
-    expression: >-
-      variables.kind in [dyn('Issuer'), dyn(''), dyn(null)] && variables.group in [dyn('cert-manager.io'), dyn(''), dyn(null)]
+    expression: variables.kind in variables.defaultKind && variables.group in variables.defaultGroup
   - name: isUnchanged
     expression: >-
       oldObject != null && variables.name == oldObject.?spec.?issuerRef.?name.orValue('') &&
-      variables.kind == oldObject.?spec.?issuerRef.?kind.orValue('') &&
-      variables.group == oldObject.?spec.?issuerRef.?group.orValue('')
+      (variables.kind == variables.oldKind || [variables.kind, variables.oldKind].all(kind, kind in variables.defaultKind)) &&
+      (variables.group == variables.oldGroup || [variables.group, variables.oldGroup].all(group, group in variables.defaultGroup))
   # An issuer that is not listed is free.
   - name: isForeign
     expression: >-

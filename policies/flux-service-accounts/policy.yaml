@@ -25,21 +25,35 @@ spec:
   - name: namespace-is-not-exempt
     expression: "!(request.namespace in ['kube-system', 'flux-system'])"
   variables:
-  - name: account
-    expression: object.?spec.?serviceAccountName.orValue('')
-  - name: secret
-    expression: object.?spec.?kubeConfig.?secretRef.?name.orValue('')
   - name: hasAccount
-    expression: variables.account != null && variables.account != ''
-  # With a configMapRef, Flux can sign in to the other cluster with the controller's own identity.
-  - name: hasKubeconfig
+    expression: "!(object.?spec.?serviceAccountName.orValue('') in [dyn(''), dyn(null)])"
+  - name: hadAccount
+    expression: "!(oldObject.?spec.?serviceAccountName.orValue('') in [dyn(''), dyn(null)])"
+  - name: kubeConfig
+    expression: object.?spec.?kubeConfig.orValue(null)
+  # The prefilter leaves a variable whose name begins like this to postern's function, because it would become too large.
+  - name: posternUnfilteredKubeConfigIsEquivalent
     expression: >-
-      variables.secret != null && variables.secret != '' && object.?spec.?kubeConfig.?configMapRef.orValue(null) == null
-  - name: isOldViolator
+      object.?spec.?kubeConfig.?secretRef.?name.orValue('') == oldObject.?spec.?kubeConfig.?secretRef.?name.orValue('') &&
+      object.?spec.?kubeConfig.?secretRef.?key.orValue('') == oldObject.?spec.?kubeConfig.?secretRef.?key.orValue('') &&
+      object.?spec.?kubeConfig.?configMapRef.orValue(null) == oldObject.?spec.?kubeConfig.?configMapRef.orValue(null)
+  # An update passes if it keeps the kubeconfig, and removes no account. An empty field is the same as none.
+  - name: isNoWorse
     expression: >-
-      oldObject != null && oldObject.?spec.?serviceAccountName.orValue('') == '' &&
-      object.?spec.?kubeConfig == oldObject.?spec.?kubeConfig
+      oldObject != null && (variables.hasAccount || !variables.hadAccount) &&
+      (object.?spec.?kubeConfig == oldObject.?spec.?kubeConfig || variables.posternUnfilteredKubeConfigIsEquivalent)
+  - name: posternUnfilteredNamesOnlySecret
+    expression: >-
+      !(object.?spec.?kubeConfig.?secretRef.?name.orValue('') in [dyn(''), dyn(null)]) &&
+      object.?spec.?kubeConfig.?configMapRef.orValue(null) == null
   validations:
-  - expression: "variables.hasAccount || variables.hasKubeconfig || variables.isOldViolator // check: service-account"
-    message: Flux would apply this with its own rights, write spec.serviceAccountName, or spec.kubeConfig.secretRef for another cluster
+  # A kubeconfig in a Secret is left to the next check. With a configMapRef, Flux signs in with the controller's identity.
+  - expression: |-
+      // check: service-account
+      variables.hasAccount || variables.isNoWorse || variables.kubeConfig != null && variables.posternUnfilteredNamesOnlySecret
+    message: Flux would apply this with its own rights, write spec.serviceAccountName
+    reason: Forbidden
+  # An account does not help here, because the kubeconfig also chooses the server to which Flux sends its credentials.
+  - expression: "variables.kubeConfig == null || variables.isNoWorse // check: kubeconfig"
+    message: spec.kubeConfig can make Flux use its own credentials, remove it and name a ServiceAccount
     reason: Forbidden

@@ -17,6 +17,15 @@ const requesting = (requests) => a.podWith({ resources: { requests, limits: requ
 const webWith = (spec, replicas = 2) => a.deployment({ spec: { replicas, template: { spec } } });
 const routesFrom = (namespaces) => a.gatewayWith({ allowedRoutes: { namespaces } });
 const inCluster = (request, ...cluster) => ({ ...(request.kind ? { object: request } : request), cluster });
+const withPullRequests = (github) => ({
+  ...a.application(),
+  kind: 'ApplicationSet',
+  spec: { generators: [{ pullRequest: { github } }], template: { spec: { project: 'shop' } } },
+});
+const pushedStatus = (entries) => ({
+  ...a.update(a.pushSecret(), { status: { syncedPushSecrets: { 'ClusterSecretStore/vault': entries } } }),
+  subResource: 'status',
+});
 
 const SECRET_FILE = withVolume({ secret: { secretName: 'db' } });
 const PROTECTED = { metadata: { labels: { 'deletion-protection': 'true' } } };
@@ -344,17 +353,27 @@ const ADVICE = [
   // Add-ons
   ['write the project of your team', a.application({ spec: { project: 'default' } }), a.application()],
   ['write another issuerRef', a.certificate({ spec: { issuerRef: { name: 'public' } } }), a.certificate()],
+  ['write spec.serviceAccountName', a.helmRelease({ spec: { serviceAccountName: null } }), a.helmRelease()],
   [
-    'write spec.serviceAccountName, or spec.kubeConfig.secretRef for another cluster',
-    a.helmRelease({ spec: { serviceAccountName: null } }),
+    'remove it and name a ServiceAccount',
+    a.helmRelease({ spec: { kubeConfig: { secretRef: { name: 'edge' } } } }),
     a.helmRelease(),
-    a.helmRelease({ spec: { serviceAccountName: null, kubeConfig: { secretRef: { name: 'edge' } } } }),
   ],
+  ['remove its reference to a Secret', withPullRequests({ tokenRef: { secretName: 'git' } }), withPullRequests({})],
   [
     'write a key that begins with one of its prefixes in that store and has no ..',
     a.reading('teams/blog/db'),
     a.reading('teams/shop/db'),
+  ],
+  [
+    'write a key that begins with one of its own prefixes in that store and has no ..',
+    a.pushing('shared/registry'),
     a.pushing('teams/shop/db'),
+  ],
+  [
+    'leave status.syncedPushSecrets as it is',
+    pushedStatus({ db: a.pushing('teams/blog/db').spec.data[0] }),
+    pushedStatus({}),
   ],
   [
     'name each key in data or extract',

@@ -537,6 +537,7 @@ const HARMS = {
   ],
   'external-secret-keys': [
     ['a push', a.pushing('teams/blog/db'), DENIED],
+    ['a push to a shared key', a.pushing('shared/registry'), DENIED],
     ['a way out of the prefix', a.reading('teams/shop/../blog/db'), DENIED],
     ['a store of its own', a.secretStore(), "can borrow the controller's cloud identity"],
     [
@@ -547,6 +548,7 @@ const HARMS = {
   ],
   'flux-service-accounts': [
     ['an update that drops the field', a.update(a.helmRelease(), { spec: { serviceAccountName: null } }), DENIED],
+    ['a kubeconfig', a.helmRelease({ spec: { kubeConfig: { secretRef: { name: 'edge' } } } }), DENIED],
     ['a stronger account', a.helmRelease({ spec: { serviceAccountName: 'admin' } }), 'any account of the namespace'],
     [
       'another chart for an older violator',

@@ -51,6 +51,10 @@ it("Argo CD can write that Application's status", async () => {
 
 it.each([
   ['another set', { object: patched(set, { metadata: { name: 'shop' } }) }],
+  [
+    'another set that names it as its owner',
+    { object: patched(patched(set, ownedBy('postern')), { metadata: { name: 'shop' } }) },
+  ],
   ['an Application of that name from another set', generated(patched(application, ownedBy('shop')))],
   ['a copy of the Application by a user', { object: application, user: 'jane' }],
 ])('the ready exception does not admit %s', async (_, request) => {

@@ -13,6 +13,14 @@ import { random } from '../support/random.ts';
 import { documentsOf, withSettings } from './all-denying.ts';
 import { ADD_ON_POLICIES } from './native.ts';
 
+/** The compliant tests that depend on a variable which the policy leaves to the function. */
+const NEEDLESS_CALLS = {
+  'argo-projects': /public repository|third level|^an older set (?:gains|keeps its reference)/,
+  'flux-service-accounts': /keeps its kubeconfig, and gains/,
+  'external-secret-keys':
+    /loses empty fields|does the same|^the status (?:gains|of|keeps a key|loses)|^the same for one/,
+};
+
 it.for(SHIPPED_NAMES)('%s calls exactly when it does something', (name) => {
   const { tests, params = [] } = parse(readFileSync(`policies/${name}/test/tests.yaml`, 'utf8'));
   const documents = shippedDocuments([name]).map((one) => ({
@@ -38,8 +46,8 @@ it.for(SHIPPED_NAMES)('%s calls exactly when it does something', (name) => {
       expect(sent.errors, test.name).toEqual([]);
       // The API server refuses most variations on which a mutation fails.
       if (!decided || (phase === 'mutate' && decided.isDenied)) continue;
-      // A filter cannot know the result of a look-up, so it may call without need.
-      if (decided.isNeeded || (request === written && !policy.lookups))
+      // A filter cannot know the result of a look-up, or of a variable that is left to the function, so it may call without need.
+      if (decided.isNeeded || (request === written && !policy.lookups && !NEEDLESS_CALLS[name]?.test(test.name)))
         expect(sent.calls.length > 0, test.name).toBe(decided.isNeeded);
     }
   }

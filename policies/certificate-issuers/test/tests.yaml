@@ -253,6 +253,57 @@ tests:
       issuerRef: {kind: ClusterIssuer, name: public}
   expect: {allowed: true, violations: []}
 
+- name: an older Certificate spells out the default group
+  oldObject:
+    apiVersion: cert-manager.io/v1
+    kind: Certificate
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretName: web-tls
+      issuerRef: {kind: ClusterIssuer, name: public}
+  object:
+    apiVersion: cert-manager.io/v1
+    kind: Certificate
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretName: web-tls
+      issuerRef: {group: cert-manager.io, kind: ClusterIssuer, name: public}
+  expect: {allowed: true, violations: []}
+
+- name: an older Certificate drops the default kind
+  oldObject:
+    apiVersion: cert-manager.io/v1
+    kind: Certificate
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretName: web-tls
+      issuerRef: {group: awspca.cert-manager.io, kind: Issuer, name: public}
+  object:
+    apiVersion: cert-manager.io/v1
+    kind: Certificate
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretName: web-tls
+      issuerRef: {group: awspca.cert-manager.io, name: public}
+  expect: {allowed: true, violations: []}
+
+- name: an older Certificate turns to an issuer of another group
+  oldObject:
+    apiVersion: cert-manager.io/v1
+    kind: Certificate
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretName: web-tls
+      issuerRef: {kind: ClusterIssuer, name: public}
+  object:
+    apiVersion: cert-manager.io/v1
+    kind: Certificate
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretName: web-tls
+      issuerRef: {group: awspca.cert-manager.io, kind: ClusterIssuer, name: public}
+  expect: {violations: ["the issuer public is not for the namespace shop"]}
+
 - name: as long as nobody lists issuers, all are free
   params: [{apiVersion: v1, kind: ConfigMap, metadata: {name: certificate-issuers, namespace: kube-system}}]
   object:

@@ -3,7 +3,7 @@ params:
 - apiVersion: v1
   kind: ConfigMap
   metadata: {name: external-secret-keys, namespace: kube-system}
-  data: {vault: "teams/{namespace}/\nshared/\n"}
+  data: {vault: "teams/{namespace}/\nshared/\npush: scratch/\n"}
 tests:
 - name: its own and shared keys
   object:
@@ -278,6 +278,17 @@ tests:
       dataTo: [{storeRef: {kind: ClusterSecretStore, labelSelector: {matchLabels: {a: b}}}}]
   expect: {violations: ["dataTo can write"]}
 
+- name: dataTo without a store
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      dataTo: [{}]
+  expect: {violations: ["dataTo can write"]}
+
 - name: dataTo for another store
   object:
     apiVersion: external-secrets.io/v1alpha1
@@ -438,6 +449,506 @@ tests:
       selector: {secret: {name: web}}
       data: [{match: {remoteRef: {remoteKey: teams/billing/db}}}]
   expect: {violations: ["the namespace shop may not write teams/billing/db,"]}
+
+- name: a shared key cannot be pushed
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: shared/registry}}}]
+  expect: {violations: ["the namespace shop may not write shared/registry,"]}
+
+- name: a shared prefix that the params open can be pushed to
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: scratch/db}}}]
+  expect: {allowed: true, violations: []}
+
+- name: and it can be read
+  object:
+    apiVersion: external-secrets.io/v1
+    kind: ExternalSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRef: {kind: ClusterSecretStore, name: vault}
+      data: [{secretKey: k0, remoteRef: {key: scratch/db}}]
+  expect: {allowed: true, violations: []}
+
+- name: dataTo for an own store with the name of the listed one
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs:
+      - {kind: ClusterSecretStore, name: vault}
+      - {kind: SecretStore, name: vault}
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+      dataTo:
+      - {storeRef: {kind: SecretStore, name: vault}}
+      - {storeRef: {labelSelector: {matchLabels: {a: b}}}}
+  expect: {allowed: true, violations: []}
+
+- name: an older PushSecret loses empty fields, and gains defaults
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs:
+      - {kind: ClusterSecretStore, name: vault}
+      - {name: own}
+      selector: {secret: {name: web}}
+      data: [{match: {secretKey: '', remoteRef: {remoteKey: teams/billing/db, property: ''}}, metadata: null}]
+      dataTo: []
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs:
+      - {kind: ClusterSecretStore, name: vault}
+      - {kind: SecretStore, name: own}
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/billing/db}}, conversionStrategy: None}]
+  expect: {allowed: true, violations: []}
+
+- name: an older ExternalSecret does the same
+  oldObject:
+    apiVersion: external-secrets.io/v1
+    kind: ExternalSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRef: {kind: ClusterSecretStore, name: vault}
+      data: []
+      dataFrom: [{extract: {key: teams/billing/db, version: ''}, rewrite: []}]
+  object:
+    apiVersion: external-secrets.io/v1
+    kind: ExternalSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRef: {kind: ClusterSecretStore, name: vault}
+      dataFrom: [{extract: {key: teams/billing/db, decodingStrategy: None}}]
+  expect: {allowed: true, violations: []}
+
+- name: an older ExternalSecret reads another property
+  oldObject:
+    apiVersion: external-secrets.io/v1
+    kind: ExternalSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRef: {kind: ClusterSecretStore, name: vault}
+      data: [{secretKey: k0, remoteRef: {key: teams/billing/db, property: host}}]
+  object:
+    apiVersion: external-secrets.io/v1
+    kind: ExternalSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRef: {kind: ClusterSecretStore, name: vault}
+      data: [{secretKey: k0, remoteRef: {key: teams/billing/db, property: password}}]
+  expect: {violations: ["may not read teams/billing/db,"]}
+
+- name: an empty labelSelector is a change, because it chooses all stores
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault, labelSelector: {}}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+  expect: {violations: ["a labelSelector can choose"]}
+
+- name: the status gains keys that the namespace may push
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/shop/db: {match: {remoteRef: {remoteKey: teams/shop/db}}}, scratch/db: {match: {remoteRef: {remoteKey: scratch/db}}}}}
+  expect: {allowed: true, violations: []}
+
+- name: the status gains the key of another namespace
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/shop/db: {match: {remoteRef: {remoteKey: teams/shop/db}}}}}
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  expect: {violations: ["the controller would delete"]}
+
+- name: the status gains a shared key
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {shared/registry: {match: {remoteRef: {remoteKey: shared/registry}}}}}
+  expect: {violations: ["the controller would delete"]}
+
+- name: the status gains a key that leaves its prefix
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/shop/../billing/db: {match: {remoteRef: {remoteKey: teams/shop/../billing/db}}}}}
+  expect: {violations: ["the controller would delete"]}
+
+- name: the status has the foreign key under the name of an own one
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/shop/db: {match: {remoteRef: {remoteKey: teams/shop/db}}}}}
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/shop/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  expect: {violations: ["the controller would delete"]}
+
+- name: the status has more after the name of the store
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault/x: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  expect: {violations: ["the controller would delete"]}
+
+- name: the spec has that key only for other stores
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: SecretStore, name: vault}, {kind: ClusterSecretStore, name: open}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/billing/db}}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: SecretStore, name: vault}, {kind: ClusterSecretStore, name: open}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/billing/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  expect: {violations: ["the controller would delete"]}
+
+- name: the status of a push to an own store
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: SecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/billing/db}}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: SecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/billing/db}}}]
+    status:
+      syncedPushSecrets: {SecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  expect: {allowed: true, violations: []}
+
+- name: the status of an older PushSecret gains the key of its spec
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/billing/db}}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/billing/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  expect: {allowed: true, violations: []}
+
+- name: the same for one that chooses stores by their labels
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, labelSelector: {}}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/billing/db}}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, labelSelector: {}}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/billing/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  expect: {allowed: true, violations: []}
+
+- name: the same for one with dataTo
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      dataTo: [{storeRef: {kind: ClusterSecretStore, name: vault}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      dataTo: [{storeRef: {kind: ClusterSecretStore, name: vault}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {password: {match: {remoteRef: {remoteKey: password}}}}}
+  expect: {allowed: true, violations: []}
+
+- name: its dataTo goes to another store or key
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs:
+      - {kind: ClusterSecretStore, name: vault}
+      - {kind: SecretStore, name: vault}
+      selector: {secret: {name: web}}
+      dataTo:
+      - {storeRef: {kind: SecretStore, name: vault}}
+      - {storeRef: {kind: ClusterSecretStore, name: open}}
+      - {storeRef: {kind: ClusterSecretStore, name: vault}, remoteKey: bundle}
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs:
+      - {kind: ClusterSecretStore, name: vault}
+      - {kind: SecretStore, name: vault}
+      selector: {secret: {name: web}}
+      dataTo:
+      - {storeRef: {kind: SecretStore, name: vault}}
+      - {storeRef: {kind: ClusterSecretStore, name: open}}
+      - {storeRef: {kind: ClusterSecretStore, name: vault}, remoteKey: bundle}
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  expect: {violations: ["the controller would delete"]}
+
+- name: the status keeps a key that the spec had before
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}, teams/shop/db: {match: {remoteRef: {remoteKey: teams/shop/db}}}}}
+  expect: {allowed: true, violations: []}
+
+- name: the status loses all keys
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedResourceVersion: '2'
+  expect: {allowed: true, violations: []}
+
+- name: the status keeps its keys
+  subResource: status
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+      syncedResourceVersion: '2'
+  expect: {allowed: true, violations: []}
+
+- name: without listed stores, the status is free
+  subResource: status
+  params: [{apiVersion: v1, kind: ConfigMap, metadata: {name: external-secret-keys, namespace: kube-system}}]
+  oldObject:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+  object:
+    apiVersion: external-secrets.io/v1alpha1
+    kind: PushSecret
+    metadata: {name: web, namespace: shop}
+    spec:
+      secretStoreRefs: [{kind: ClusterSecretStore, name: vault}]
+      selector: {secret: {name: web}}
+      data: [{match: {remoteRef: {remoteKey: teams/shop/db}}}]
+    status:
+      syncedPushSecrets: {ClusterSecretStore/vault: {teams/billing/db: {match: {remoteRef: {remoteKey: teams/billing/db}}}}}
+  expect: {allowed: true, violations: []}
 
 - name: as long as nobody lists stores, all are free
   params: [{apiVersion: v1, kind: ConfigMap, metadata: {name: external-secret-keys, namespace: kube-system}}]

@@ -67,7 +67,7 @@ tests:
       serviceAccountName: null
   expect: {violations: ["Flux would apply this with its own rights"]}
 
-- name: another cluster, by a Secret
+- name: a kubeconfig that the team has written
   object:
     apiVersion: helm.toolkit.fluxcd.io/v2
     kind: HelmRelease
@@ -76,7 +76,7 @@ tests:
       interval: 10m
       chartRef: {kind: OCIRepository, name: web}
       kubeConfig: {secretRef: {name: edge}}
-  expect: {allowed: true, violations: []}
+  expect: {violations: ["spec.kubeConfig can make Flux"]}
 
 - name: null as the name of the Secret
   object:
@@ -87,7 +87,7 @@ tests:
       interval: 10m
       chartRef: {kind: OCIRepository, name: web}
       kubeConfig: {secretRef: {name: null}}
-  expect: {violations: ["Flux would apply this with its own rights"]}
+  expect: {violations: ["Flux would apply this with its own rights", "spec.kubeConfig can make Flux"]}
 
 - name: a Secret without a name
   object:
@@ -98,7 +98,7 @@ tests:
       interval: 10m
       chartRef: {kind: OCIRepository, name: web}
       kubeConfig: {secretRef: {name: ""}}
-  expect: {violations: ["Flux would apply this with its own rights"]}
+  expect: {violations: ["Flux would apply this with its own rights", "spec.kubeConfig can make Flux"]}
 
 - name: another cluster, by the controller's identity
   object:
@@ -110,9 +110,9 @@ tests:
       prune: true
       sourceRef: {kind: GitRepository, name: web}
       kubeConfig: {configMapRef: {name: edge}}
-  expect: {violations: ["Flux would apply this with its own rights"]}
+  expect: {violations: ["Flux would apply this with its own rights", "spec.kubeConfig can make Flux"]}
 
-- name: that identity acts as an account
+- name: an account does not make up for a kubeconfig
   object:
     apiVersion: kustomize.toolkit.fluxcd.io/v1
     kind: Kustomization
@@ -123,7 +123,7 @@ tests:
       sourceRef: {kind: GitRepository, name: web}
       kubeConfig: {configMapRef: {name: edge}}
       serviceAccountName: deployer
-  expect: {allowed: true, violations: []}
+  expect: {violations: ["spec.kubeConfig can make Flux"]}
 
 - name: a ConfigMap beside the Secret
   object:
@@ -135,7 +135,7 @@ tests:
       prune: true
       sourceRef: {kind: GitRepository, name: web}
       kubeConfig: {secretRef: {name: edge}, configMapRef: {name: edge}}
-  expect: {violations: ["Flux would apply this with its own rights"]}
+  expect: {violations: ["Flux would apply this with its own rights", "spec.kubeConfig can make Flux"]}
 
 - name: Flux's controller is not exempt
   user: system:serviceaccount:flux-system:kustomize-controller
@@ -204,7 +204,7 @@ tests:
       prune: true
       sourceRef: {kind: GitRepository, name: web}
       kubeConfig: {configMapRef: {name: edge}}
-  expect: {violations: ["Flux would apply this with its own rights"]}
+  expect: {violations: ["Flux would apply this with its own rights", "spec.kubeConfig can make Flux"]}
 
 - name: an older Kustomization loses its finalizer
   oldObject:
@@ -225,6 +225,65 @@ tests:
       prune: true
       sourceRef: {kind: GitRepository, name: web}
   expect: {allowed: true, violations: []}
+
+- name: an older HelmRelease keeps its kubeconfig, and gains an account
+  oldObject:
+    apiVersion: helm.toolkit.fluxcd.io/v2
+    kind: HelmRelease
+    metadata: {name: web, namespace: shop}
+    spec:
+      interval: 10m
+      chartRef: {kind: OCIRepository, name: web}
+      kubeConfig: {secretRef: {name: edge, key: ''}}
+  object:
+    apiVersion: helm.toolkit.fluxcd.io/v2
+    kind: HelmRelease
+    metadata: {name: web, namespace: shop}
+    spec:
+      interval: 10m
+      chartRef: {kind: OCIRepository, name: web}
+      kubeConfig: {secretRef: {name: edge}}
+      serviceAccountName: deployer
+  expect: {allowed: true, violations: []}
+
+- name: an older HelmRelease keeps its kubeconfig, and loses its account
+  oldObject:
+    apiVersion: helm.toolkit.fluxcd.io/v2
+    kind: HelmRelease
+    metadata: {name: web, namespace: shop}
+    spec:
+      interval: 10m
+      chartRef: {kind: OCIRepository, name: web}
+      kubeConfig: {secretRef: {name: edge}}
+      serviceAccountName: deployer
+  object:
+    apiVersion: helm.toolkit.fluxcd.io/v2
+    kind: HelmRelease
+    metadata: {name: web, namespace: shop}
+    spec:
+      interval: 10m
+      chartRef: {kind: OCIRepository, name: web}
+      kubeConfig: {secretRef: {name: edge}}
+  expect: {violations: ["spec.kubeConfig can make Flux"]}
+
+- name: an older HelmRelease takes another key of the Secret
+  oldObject:
+    apiVersion: helm.toolkit.fluxcd.io/v2
+    kind: HelmRelease
+    metadata: {name: web, namespace: shop}
+    spec:
+      interval: 10m
+      chartRef: {kind: OCIRepository, name: web}
+      kubeConfig: {secretRef: {name: edge}}
+  object:
+    apiVersion: helm.toolkit.fluxcd.io/v2
+    kind: HelmRelease
+    metadata: {name: web, namespace: shop}
+    spec:
+      interval: 10m
+      chartRef: {kind: OCIRepository, name: web}
+      kubeConfig: {secretRef: {name: edge, key: other}}
+  expect: {violations: ["spec.kubeConfig can make Flux"]}
 
 - name: Flux's own namespace
   object:

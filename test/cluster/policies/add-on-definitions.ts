@@ -30,6 +30,7 @@ const STAND_INS = ADD_ON_RESOURCES.map(({ group, kind, resource, versions }) => 
       name,
       served: true,
       storage: index === 0,
+      ...(kind === 'PushSecret' && { subresources: { status: {} } }),
       schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
     })),
   },

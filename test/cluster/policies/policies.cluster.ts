@@ -9,7 +9,7 @@ import { GATEWAY_RESOURCES } from '#compiler/compile/kinds/gateway-resources.ts'
 import { builtinResource, type GroupVersionKind, parseApiVersion } from '#engine/kubernetes';
 import { isList, isObject, type Json, type JsonObject, objectAt, own, stringAt } from '#engine/values';
 import { type Client, connect } from '../../compiler/webhook/api-client.ts';
-import { NATIVE_POLICIES } from '../../policies/native.ts';
+import { ADD_ON_POLICIES, NATIVE_POLICIES } from '../../policies/native.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import type { ClusterAccess } from '../harness/cluster.ts';
 import { listOf } from '../harness/project.ts';
@@ -100,11 +100,11 @@ async function prepare(name: string): Promise<readonly JsonObject[]> {
   return tests.filter((test) => !['params', 'user', 'request', 'namespaces'].some((member) => own(test, member)));
 }
 
-/** The warnings of a policy about a creation or deletion. Undefined for a change, and when the API refuses the object itself. */
+/** The warnings of a policy about a request. Undefined for one that is not sent, and when the API refuses the object itself. */
 async function warningsOf(test: JsonObject, policy: string): Promise<readonly string[] | undefined> {
   const object = objectAt(test, 'object');
   const oldObject = objectAt(test, 'oldObject');
-  if (object && oldObject) return undefined;
+  if (object && oldObject) return warningsOfUpdate(object, oldObject, test, policy);
   const subject = object ?? oldObject ?? {};
   const path = pathOf(subject, test);
   if (oldObject) await client.send('POST', path, oldObject);
@@ -113,6 +113,29 @@ async function warningsOf(test: JsonObject, policy: string): Promise<readonly st
   if (status >= 300) return undefined;
   // A raw object can have a field of a later version, which this server drops.
   if (own(test, 'raw') && warnings.some((warning) => warning.includes('unknown field'))) return undefined;
+  return textsOf(policy, warnings);
+}
+
+/** Sends only the updates of the add-ons' objects, which the stand-in definitions take in any form. */
+async function warningsOfUpdate(object: JsonObject, oldObject: JsonObject, test: JsonObject, policy: string) {
+  const isDeleted = stringAt(oldObject, 'metadata', 'deletionTimestamp') !== '';
+  if (!ADD_ON_POLICIES.includes(policy) || isDeleted) return undefined;
+
+  const created = await client.send('POST', pathOf(oldObject, test), {
+    ...oldObject,
+    metadata: { generateName: 'web-' },
+  });
+  let { metadata } = JSON.parse(created.text);
+  const path = [pathOf(oldObject, test), metadata.name, ...(own(test, 'subResource') ? ['status'] : [])].join('/');
+  // A creation drops the status.
+  ({ metadata } = JSON.parse((await client.send('PUT', path, { ...oldObject, metadata })).text));
+
+  const { status, warnings } = await client.send('PUT', `${path}?dryRun=All`, { ...object, metadata });
+  expect(status).toBe(200);
+  return textsOf(policy, warnings);
+}
+
+function textsOf(policy: string, warnings: readonly string[]): readonly string[] {
   return warnings.flatMap((warning) => warning.split(`Policy '${policy}' with binding '${policy}': `).slice(1));
 }
 
