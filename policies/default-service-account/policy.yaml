@@ -38,17 +38,28 @@ spec:
   - name: spec
     # Of the Pod itself, or of the template of a workload.
     expression: object.spec.?template.or(object.spec.?jobTemplate.spec.template).orValue(object).spec
+  - name: isCustom
+    # A kind that `postern add --kind` has added. The API server does not normalise its template.
+    expression: object.apiVersion.contains('.')
   - name: hasToken
     # The API server adds the volume to a Pod, not to a template. A token for another audience does not count.
     expression: >-
       (object.kind != 'Pod' && variables.spec.?automountServiceAccountToken.orValue(true)) ||
-      variables.spec.?volumes.orValue([]).exists(v, v.?projected.?sources.orValue([]).exists(s,
-        has(s.serviceAccountToken) && s.serviceAccountToken.?audience.orValue('').matches('^$|kubernetes[.]default'))) ||
+      variables.spec.?volumes.orValue([]).exists(v,
+        !(variables.isCustom && v.?projected.?sources.orValue([]) == null) && v.?projected.?sources.orValue([]).exists(s,
+          has(s.serviceAccountToken) && !(variables.isCustom && s.serviceAccountToken == null) &&
+          (variables.isCustom && s.serviceAccountToken.?audience.orValue('') == null ||
+            s.serviceAccountToken.?audience.orValue('').matches('^$|kubernetes[.]default')))) ||
       (variables.spec.containers + variables.spec.?initContainers.orValue([])).exists(c,
         c.?volumeMounts.orValue([]).exists(m, m.mountPath == '/var/run/secrets/kubernetes.io/serviceaccount'))
+  - name: account
+    # In a custom kind, the name can be empty, or be only in the deprecated field `serviceAccount`.
+    expression: >-
+      variables.isCustom && variables.spec.?serviceAccountName.orValue('') == '' ?
+        variables.spec.?serviceAccount.orValue('default') : variables.spec.?serviceAccountName.orValue('default')
   - name: violations
     expression: >-
-      variables.spec.?serviceAccountName.orValue('default') == 'default' && variables.hasToken ?
+      (variables.account == 'default' || variables.isCustom && variables.account == '') && variables.hasToken ?
         ['Pod: it has the token of the service account default, write automountServiceAccountToken false, or the ' +
         'serviceAccountName of its own account'] : []
   validations:

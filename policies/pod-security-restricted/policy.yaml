@@ -103,7 +103,7 @@ spec:
     expression: "variables.spec.?hostIPC.orValue(false) ? ['Pod: hostIPC is true, remove it'] : []"
   - name: hostPaths
     expression: >-
-      variables.spec.?volumes.orValue([]).map(v, has(v.hostPath),
+      variables.spec.?volumes.orValue([]).map(v, v.?hostPath.orValue(null) != null,
         'volume ' + v.name + ': hostPath is ' + v.hostPath.path + ', use an emptyDir or a persistentVolumeClaim')
   - name: hostPorts
     expression: >-
@@ -177,13 +177,18 @@ spec:
       variables.namedHosts.map(c, variables.minor >= 34 && size(c.hosts) > 0,
         c.place + ': a probe or lifecycle hook has the host ' + c.hosts.join(', ') +
         ', remove it to reach the Pod itself')
+  - name: isCustom
+    # A kind that `postern add --kind` has added. The API server does not normalise its template.
+    expression: object.apiVersion.contains('.')
   - name: volumeTypes
-    # hostPath has a check of its own.
+    # hostPath has a check of its own. A custom kind keeps its nulls, and can have a volume without a type, which
+    # becomes an emptyDir in the Pod.
     expression: >-
       variables.spec.?volumes.orValue([]).map(v,
-        !(has(v.configMap) || has(v.csi) || has(v.downwardAPI) || has(v.emptyDir) || has(v.ephemeral) || has(v.image) ||
-        has(v.persistentVolumeClaim) || has(v.projected) || has(v.secret) || has(v.hostPath)),
-        'volume ' + v.name + ': its type is ' + v.filter(field, field != 'name').join(', ') +
+        ![v.?configMap, v.?csi, v.?downwardAPI, v.?emptyDir, v.?ephemeral, v.?image, v.?persistentVolumeClaim,
+          v.?projected, v.?secret, v.?hostPath].exists(source, source.orValue(null) != null) &&
+        (!variables.isCustom || v.exists(field, field != 'name' && v[field] != null)),
+        'volume ' + v.name + ': its type is ' + v.filter(field, field != 'name' && v[field] != null).join(', ') +
         ', use a persistentVolumeClaim, an emptyDir, a configMap or a secret')
   - name: escalations
     expression: >-

@@ -51,21 +51,26 @@ spec:
   - name: pod
     # Resources of the Pod as a whole are as good as those of each container.
     expression: variables.spec.?resources.orValue({})
+  - name: isCustom
+    # A kind that `postern add --kind` has added. The API server does not normalise its template.
+    expression: object.apiVersion.contains('.')
   - name: cpuRequests
-    # Without a request the limit counts. 0 is the same as nothing.
+    # Without a request the limit counts. 0 is the same as nothing. A custom kind can have `0Mi` or null for 0.
     expression: >-
-      variables.containers.map(c, variables.pod.?requests.?cpu.or(c.?resources.?requests.?cpu)
-          .or(c.?resources.?limits.?cpu).or(variables.pod.?limits.?cpu).orValue('0') == '0',
+      variables.containers.map(c, [variables.pod.?requests.?cpu.or(c.?resources.?requests.?cpu)
+          .or(c.?resources.?limits.?cpu).or(variables.pod.?limits.?cpu).orValue('0')]
+          .all(amount, variables.isCustom ? amount == null || quantity(string(amount)) == quantity('0') : amount == '0'),
         'container ' + c.name + ': resources.requests.cpu is not set, write what it needs, such as 100m')
   - name: memoryRequests
     expression: >-
-      variables.containers.map(c, variables.pod.?requests.?memory.or(c.?resources.?requests.?memory)
-          .or(c.?resources.?limits.?memory).or(variables.pod.?limits.?memory).orValue('0') == '0',
+      variables.containers.map(c, [variables.pod.?requests.?memory.or(c.?resources.?requests.?memory)
+          .or(c.?resources.?limits.?memory).or(variables.pod.?limits.?memory).orValue('0')]
+          .all(amount, variables.isCustom ? amount == null || quantity(string(amount)) == quantity('0') : amount == '0'),
         'container ' + c.name + ': resources.requests.memory is not set, write what it needs, such as 128Mi')
   - name: memoryLimits
     expression: >-
-      variables.containers.map(c,
-        c.?resources.?limits.?memory.orValue('0') == '0' && variables.pod.?limits.?memory.orValue('0') == '0',
+      variables.containers.map(c, [c.?resources.?limits.?memory.orValue('0'), variables.pod.?limits.?memory.orValue('0')]
+          .all(amount, variables.isCustom ? amount == null || quantity(string(amount)) == quantity('0') : amount == '0'),
         'container ' + c.name + ': resources.limits.memory is not set, write the most that it may use, such as 128Mi')
   - name: maxCpu
     expression: string(params.?data.?maxCpu.orValue('8'))
@@ -75,17 +80,17 @@ spec:
     # By each container, and by the Pod as a whole.
     expression: >-
       (variables.containers + (has(variables.spec.resources) ? [variables.spec] : [])).map(c, {
-        'place': c.?name.optMap(name, 'container ' + name).orValue('Pod'),
-        'cpu': string(c.?resources.?requests.?cpu.or(c.?resources.?limits.?cpu).orValue('0')),
-        'memory': string(c.?resources.?requests.?memory.or(c.?resources.?limits.?memory).orValue('0'))})
+        'place': dyn(c.?name.optMap(name, 'container ' + name).orValue('Pod')),
+        'cpu': dyn(c.?resources.?requests.?cpu.or(c.?resources.?limits.?cpu).orValue('0')),
+        'memory': dyn(c.?resources.?requests.?memory.or(c.?resources.?limits.?memory).orValue('0'))})
   - name: tooMuchCpu
     expression: >-
-      variables.requested.map(r, quantity(r.cpu).isGreaterThan(quantity(variables.maxCpu)),
-        r.place + ': resources.requests.cpu is ' + r.cpu + ', write at most ' + variables.maxCpu)
+      variables.requested.map(r, r.cpu != null && quantity(string(r.cpu)).isGreaterThan(quantity(variables.maxCpu)),
+        r.place + ': resources.requests.cpu is ' + string(r.cpu) + ', write at most ' + variables.maxCpu)
   - name: tooMuchMemory
     expression: >-
-      variables.requested.map(r, quantity(r.memory).isGreaterThan(quantity(variables.maxMemory)),
-        r.place + ': resources.requests.memory is ' + r.memory + ', write at most ' + variables.maxMemory)
+      variables.requested.map(r, r.memory != null && quantity(string(r.memory)).isGreaterThan(quantity(variables.maxMemory)),
+        r.place + ': resources.requests.memory is ' + string(r.memory) + ', write at most ' + variables.maxMemory)
   - name: violations
     expression: >-
       variables.cpuRequests + variables.memoryRequests + variables.memoryLimits + variables.tooMuchCpu +

@@ -25,13 +25,17 @@ spec:
   - name: namespace-is-not-exempt
     expression: "!(request.namespace in ['kube-system'])"
   variables:
+  - name: isCustom
+    # A kind that `postern add --kind` has added. The API server does not normalise its template.
+    expression: object.apiVersion.contains('.')
   - name: isCrowded
     # Now, and before an update. A constraint without a selector counts no Pods, so it spreads nothing.
     expression: >-
       [object.spec, oldObject.?spec.orValue({})].map(spec,
         spec.?replicas.orValue(0) >= int(params.?data.?replicas.orValue('3')) &&
         !spec.template.spec.?topologySpreadConstraints.orValue([]).exists(c, has(c.labelSelector)) &&
-        size(spec.template.spec.?affinity.?podAntiAffinity.orValue({})) == 0)
+        [spec.template.spec.?affinity.?podAntiAffinity.orValue({})].all(rules,
+          variables.isCustom ? rules.all(field, size(rules[field]) == 0) : size(rules) == 0))
   - name: violations
     expression: >-
       !variables.isCrowded[0] || variables.isCrowded[1] ? [] :

@@ -1,6 +1,6 @@
 /** Every policy that ships: its files, its tests with either binding, and what the catalog says of it. */
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
@@ -16,6 +16,7 @@ import type { Outcome } from '#engine/policy';
 import type { Engine } from '#runtime/admission';
 import { testIo } from '../support/fake-io.ts';
 import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { load } from './load.ts';
 
 const root = fileURLToPath(new URL('../../policies', import.meta.url));
@@ -77,7 +78,8 @@ describe.each(library)('policies/$name', ({ name, kind, readme, ...facts }) => {
   });
 
   it('has tests that reach every branch', async () => {
-    const { out } = await runPostern(['test', folder, '--coverage']);
+    const { code, out } = await runPostern(['test', withTestsForAddedKinds(name, folder), '--coverage']);
+    expect(code, out).toBe(0);
     expect(out).toMatch(/coverage: 100%, (\d+) of \1 branches/);
   });
 
@@ -137,4 +139,19 @@ function warningBinding(folder: string, { request: { resource, operation, object
     (operation === 'UPDATE' && says('Updates of workloads')) ||
     (resource.resource === 'statefulsets' && says('New StatefulSets are still'));
   return resource.resource !== 'pods' && isWarned ? 'workloads' : undefined;
+}
+
+/** Only a custom workload reaches some branches. Such a policy is copied, and gets a rule and tests for Rollouts. */
+function withTestsForAddedKinds(name: string, folder: string): string {
+  const tests = new URL(`added-kinds/${name}.yaml`, import.meta.url);
+  if (!existsSync(tests)) return folder;
+
+  const copy = temporaryFolder(name);
+  cpSync(folder, copy, { recursive: true });
+  appendFileSync(join(copy, 'test/tests.yaml'), readFileSync(tests, 'utf8'));
+
+  const rule = '    - {apiGroups: [argoproj.io], apiVersions: ["*"], operations: [CREATE], resources: [rollouts]}\n';
+  const policy = readFileSync(join(folder, 'policy.yaml'), 'utf8');
+  writeFileSync(join(copy, 'policy.yaml'), policy.replace('    resourceRules:\n', `$&${rule}`));
+  return copy;
 }

@@ -144,3 +144,14 @@ tests:
       - {name: setup, image: "app:1", volumeMounts: [{name: own, mountPath: /var/run/secrets/kubernetes.io/serviceaccount}]}
       volumes: [{name: own, secret: {secretName: token}}]
   expect: {violations: ['it has the token']}
+
+- name: a token that names the API server as its audience
+  object:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web}
+    spec:
+      automountServiceAccountToken: false
+      containers: [{name: app, image: "app:1"}]
+      volumes: [{name: token, projected: {sources: [{serviceAccountToken: {path: token, audience: "https://kubernetes.default.svc"}}]}}]
+  expect: {violations: ['the token of the service account default']}

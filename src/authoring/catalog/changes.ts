@@ -140,6 +140,33 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, PolicyChange>>>> 
     'image-mirror': { changed: 'a Pod with an image volume can be applied a second time' },
     'namespace-scheduling': { changed: 'it also matches updates, so that a Pod can be applied a second time' },
   },
+  '0.15.0': {
+    'argo-projects': {
+      stricter: 'an ApplicationSet whose generator names a Secret (check `generator-secret`)',
+      changed: 'the exception in its README is narrower, so copy it again if you use it',
+    },
+    'certificate-issuers': { looser: 'an older object may spell out the default `kind` or `group` of its issuer' },
+    'default-service-account': {
+      stricter: 'an empty `serviceAccountName` in an added kind',
+      looser: 'a projected volume without sources, and the field `serviceAccount`, both in an added kind',
+    },
+    'external-secret-keys': {
+      stricter:
+        "a push to a prefix without `{namespace}`, unless its line in params.yaml begins with `push: `, and a foreign key in a PushSecret's status (check `status`)",
+      looser: "`dataTo` for a team's own SecretStore, and an update that only drops an empty field or adds a default",
+    },
+    'flux-service-accounts': { stricter: 'a new or changed `kubeConfig`, also with an account (check `kubeconfig`)' },
+    'pod-security-baseline': { looser: '`hostPath: null` in an added kind' },
+    'pod-security-restricted': {
+      stricter: 'a forbidden type of volume beside an allowed one that is null, in an added kind',
+      looser: 'a volume without a type in an added kind',
+    },
+    'resource-limits': {
+      stricter: 'a request or limit of `0` or `0Mi` in an added kind',
+      looser: 'a CPU limit that is null in an added kind',
+    },
+    'topology-spread': { stricter: 'an anti-affinity without terms in an added kind' },
+  },
 };
 
 /** All changes of a policy, the oldest first. With `release`, only those that its copies have. */
