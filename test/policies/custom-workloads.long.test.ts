@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { readsPodTemplates } from '#authoring/catalog/kinds/kind-rule.ts';
+import { buildRequest, clusterKindsFor } from '#authoring/simulate';
 import { loadManifests } from '#compiler/manifest';
 import { judgeOf } from '../compiler/prefilter/judge.ts';
 import { runPostern } from '../support/run-postern.ts';
@@ -39,7 +40,7 @@ it('their tests still pass, and lint has nothing to say', async () => {
   expect([tested.code, JSON.parse(linted.out).diagnostics]).toEqual([0, []]);
 });
 
-it('each binding stays filtered, the closed webhooks stay the same, and all grow by less than 2 kB a kind', async () => {
+it('each binding stays filtered, the closed webhooks stay the same, and all grow by less than 6 kB a kind', async () => {
   const planOf = async (folder) => {
     const compiled = await compileFolder(folder);
     const { webhooks, diagnostics } = judgeOf(compiled, { kubernetes: '1.34' });
@@ -54,7 +55,8 @@ it('each binding stays filtered, the closed webhooks stay the same, and all grow
 
   expect(after.unfiltered.filter((name) => !/-(?:rollouts|clonesets)$/.test(name))).toEqual(before.unfiltered);
   expect(after.closed).toEqual(before.closed);
-  expect(after.bytes - before.bytes).toBeLessThan(2 * 2_000);
+  // The filter of a kind has the match conditions of each policy.
+  expect(after.bytes - before.bytes).toBeLessThan(2 * 6_000);
 }, 120_000);
 
 async function findingsOn(objects, folder) {
@@ -82,10 +84,65 @@ it.each(NAMES)('%s says the same of the Pods of its tests in a Deployment, a Rol
   const differing = templates.filter(
     (_, index) => new Set(findings.slice(index * 3, index * 3 + 3).map(String)).size > 1,
   );
-  // The guide states this limit: only in a built-in kind does the API server turn the number 0 into a string.
-  const known = templates.filter(({ spec }) => spec.containers[0].resources?.limits?.memory === 0);
-  expect([templates.length > 0, differing]).toEqual([true, known]);
+  expect([templates.length > 0, differing]).toEqual([true, []]);
 });
+
+const withVolume = (source) => ({ volumes: [{ name: 'tmp', ...source }] });
+const withResources = (resources) => ({ containers: [{ ...HARDENED, resources }] });
+const HARDENED = {
+  name: 'app',
+  image: 'app:1',
+  securityContext: {
+    allowPrivilegeEscalation: false,
+    runAsNonRoot: true,
+    capabilities: { drop: ['ALL'] },
+    seccompProfile: { type: 'RuntimeDefault' },
+  },
+};
+const REQUESTS = { cpu: 0.5, memory: '1Gi' };
+const NO_TOKEN = { automountServiceAccountToken: false };
+
+it.each([
+  ['pod-security-restricted', withVolume({}), true],
+  ['pod-security-restricted', withVolume({ emptyDir: null }), true],
+  ['pod-security-restricted', withVolume({ nfs: null }), true],
+  ['pod-security-restricted', withVolume({ secret: null, nfs: { server: 'files', path: '/' } }), false],
+  ['pod-security-baseline', withVolume({ hostPath: null, emptyDir: {} }), true],
+  ['resource-limits', withResources({ requests: REQUESTS, limits: { memory: 0 } }), false],
+  ['resource-limits', withResources({ requests: REQUESTS, limits: { memory: '0Mi' } }), false],
+  ['resource-limits', withResources({ requests: { ...REQUESTS, cpu: '0m' }, limits: { memory: '1Gi' } }), false],
+  ['resource-limits', withResources({ requests: REQUESTS, limits: { memory: '1Gi', cpu: null } }), true],
+  ['default-service-account', { serviceAccountName: '' }, false],
+  ['default-service-account', { serviceAccount: 'web' }, true],
+  ['default-service-account', { ...NO_TOKEN, ...withVolume({ projected: { sources: null } }) }, true],
+  [
+    'default-service-account',
+    { ...NO_TOKEN, ...withVolume({ projected: { sources: [{ serviceAccountToken: null }] } }) },
+    true,
+  ],
+  ['topology-spread', { affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [] } } }, false],
+])('%s says the same of %j in each kind, although only a Deployment is normalised', async (name, spec, passes) => {
+  const findings = await findingsOn(workloadsWith({ spec: { containers: [HARDENED], ...spec } }), join(extended, name));
+  expect(findings.map((found) => found.length === 0)).toEqual([passes, passes, passes]);
+});
+
+it('an update of a Rollout calls the function only for a new template, or for replicas that a policy reads', async () => {
+  const [, rollout] = workloadsWith({ spec: { containers: [HARDENED] } });
+  const callsFor = (judge, change) => {
+    const object = { ...rollout, spec: { ...rollout.spec, ...change } };
+    const { calls, errors } = judge.sent(buildRequest({ object, oldObject: rollout }, clusterKindsFor({})));
+    return [calls.length > 0, ...errors];
+  };
+  const changes = [{ paused: true }, { replicas: 5 }, { template: { spec: { containers: [{ name: 'other' }] } } }];
+
+  for (const name of NAMES) {
+    const judge = judgeOf(await compileFolder(join(extended, name)), { kubernetes: '1.30' });
+    expect(
+      changes.flatMap((change) => callsFor(judge, change)),
+      name,
+    ).toEqual([false, name === 'topology-spread', true]);
+  }
+}, 120_000);
 
 it.each(['Rollout', 'CloneSet'])(
   'an exception for a container or a value covers that in a %s, and no more',

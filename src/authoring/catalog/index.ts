@@ -1,7 +1,7 @@
 export { addPolicies, requireShipped } from './add.ts';
 export { type ControlCoverage, coverageOf, type PoliciesOfProject, policiesFor } from './coverage.ts';
 export { enforcePolicies } from './enforce.ts';
-export { addKinds, type KindOptions, takesKinds } from './kinds/add-kinds.ts';
+export { addKinds, type KindOptions, outdatedKindsOf, takesKinds } from './kinds/add-kinds.ts';
 export { kindCaveats, requireCustomKind } from './kinds/custom-kind.ts';
 export { recordCopy } from './origin.ts';
 export { policiesPage } from './page.ts';

@@ -37,14 +37,16 @@ const REFERENCE = { workloadRef: { apiVersion: 'apps/v1', kind: 'Deployment', na
 const cluster = await borrowCluster();
 afterAll(() => cluster.stop());
 
-const verdictOf = (object) =>
-  cluster.kubectl(['create', '--dry-run=server', '-f', '-'], JSON.stringify(object)).then(
+const outcomeOf = (request) =>
+  request.then(
     () => 'admitted',
     ({ message }) => (message.includes('failed calling webhook') ? 'refused' : `denied: ${message}`),
   );
+const verdictOf = (object) =>
+  outcomeOf(cluster.kubectl(['create', '--dry-run=server', '-f', '-'], JSON.stringify(object)));
 const eventually = (object) => expect.poll(() => verdictOf(object), { timeout: 30_000 });
 
-it('the guide works word for word, and an outage does what its table says', async () => {
+it('the guide works word for word, and an outage refuses only new templates', async () => {
   const items = [definition('argoproj.io', 'Rollout'), definition('apps.kruise.io', 'CloneSet')];
   await cluster.kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   await cluster.kubectl(['wait', '--for=condition=Established', 'crd', '--all']);
@@ -52,6 +54,7 @@ it('the guide works word for word, and an outage does what its table says', asyn
   const shell = await openShell({ prod: cluster });
   await shell.run(`postern init fleet --context prod --prefilter --url https://127.0.0.1:${await freePort()}`);
   shell.cwd = join(shell.cwd, 'fleet');
+  await shell.run("echo 'clusterDefaults: {failClosed: true}' >> postern.yaml");
   const stopFunction = await shell.start('postern serve');
   expect(await runExamples('docs/guides/custom-workloads.md', shell)).toBe(8);
 
@@ -66,13 +69,22 @@ it('the guide works word for word, and an outage does what its table says', asyn
   ];
   for (const object of passing) expect(await verdictOf(object), JSON.stringify(object)).toBe('admitted');
 
+  await cluster.kubectl(['create', '-f', '-'], JSON.stringify(rollout(withTemplate(false))));
   await stopFunction();
-  const objects = [pod(true), pod(false), rollout(withTemplate(true)), rollout(REFERENCE)];
-  expect(await Promise.all(objects.map(verdictOf))).toEqual(['refused', 'admitted', 'admitted', 'admitted']);
 
-  const stopAgain = await shell.start('postern serve');
-  await shell.run("echo 'clusterDefaults: {failClosed: true}' >> postern.yaml && postern sync");
-  await stopAgain();
-  await eventually(rollout(withTemplate(false))).toBe('refused');
-  expect(await verdictOf(pod(false))).toBe('admitted');
+  // The controller writes annotations and pauses the Rollout. Only a new template needs the function.
+  const changes = [
+    { metadata: { annotations: { 'rollout.argoproj.io/revision': '2' } } },
+    { spec: { paused: true, replicas: 5 } },
+    { spec: { template: { metadata: { labels: { version: '2' } } } } },
+  ];
+  const patch = (change) => ['patch', 'rollout', metadata.name, '--type=merge', '-p', JSON.stringify(change)];
+  expect(await Promise.all(changes.map((change) => outcomeOf(cluster.kubectl(patch(change)))))).toEqual([
+    'admitted',
+    'admitted',
+    'refused',
+  ]);
+
+  const objects = [pod(true), pod(false), cloneSet(withTemplate(true)), cloneSet(withTemplate(false)), cloneSet({})];
+  expect(await Promise.all(objects.map(verdictOf))).toEqual(['refused', 'admitted', 'refused', 'refused', 'admitted']);
 });

@@ -1,6 +1,13 @@
 /** The steps of `postern add` for the flag `--kind`. */
-import { join } from 'node:path';
-import { addKinds, type KindOptions, kindCaveats, requireShipped, takesKinds } from '#authoring/catalog';
+import { basename, join } from 'node:path';
+import {
+  addKinds,
+  type KindOptions,
+  kindCaveats,
+  outdatedKindsOf,
+  requireShipped,
+  takesKinds,
+} from '#authoring/catalog';
 import type { Io } from '#authoring/output';
 
 /** Returns the policies that can take a custom kind, and names the others. Rejects with `InputError`. */
@@ -32,6 +39,26 @@ export async function addKindsToCopies(
     if (!isRefused) extended.push(name);
   }
   return extended;
+}
+
+/**
+ * Brings the kinds that an earlier release has added to the copy in `folder` up to date, and prints what has changed.
+ * Returns the state of the copy, or `undefined` if it has no such kinds.
+ */
+export async function updateKinds(
+  folder: string,
+  options: Omit<KindOptions, 'kinds'>,
+  io: Io,
+): Promise<'updated' | 'unfinished' | undefined> {
+  const name = basename(folder);
+  const kinds = await outdatedKindsOf(name, folder);
+  if (kinds.length === 0) return undefined;
+
+  const { outcome, isRefused } = await addKinds(name, { ...options, kinds }, io);
+  const [, ...notes] = outcome.split('\n');
+  const looser = `is updated for ${kinds.join(' and ')}, looser: an update that leaves the Pod template alone always passes`;
+  io.out(`${folder} ${isRefused ? outcome : [looser, ...notes].join('\n')}\n`);
+  return isRefused ? 'unfinished' : 'updated';
 }
 
 export function printKindCaveats(kinds: readonly string[], io: Io): void {

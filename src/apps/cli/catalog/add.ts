@@ -19,7 +19,7 @@ import { InputError } from '#engine/diagnostics';
 import { previewFix, publishFix } from '#fleet/operations/hints.ts';
 import { loadProject, type Project } from '#fleet/project';
 import { defineVerb, type Verb } from '../verb.ts';
-import { addKindsToCopies, policiesTakingKinds, printKindCaveats } from './add-kinds.ts';
+import { addKindsToCopies, policiesTakingKinds, printKindCaveats, updateKinds } from './add-kinds.ts';
 
 /** `add` works without the store, so it cannot tell what the channel has. */
 const REPLACES_FILE = 'That publishes all your sources, and replaces any bundle that was published as a file.';
@@ -190,12 +190,18 @@ async function update(named: readonly string[], standard: string | undefined, to
       `\`${to}\` has no copy to update: with --to, name the folder that has a folder for each policy`,
     );
 
-  const states = new Set<string>();
-  for await (const { folder, state, outcome, effects = [] } of updatePolicies(names, to, await projectPaths(to), io)) {
+  const paths = await projectPaths(to);
+  const stateByFolder = new Map<string, string>();
+  const states = new Set<string | undefined>();
+  for await (const { folder, state, outcome, effects = [] } of updatePolicies(names, to, paths, io)) {
     io.out(`${folder} ${outcome}\n`);
     for (const effect of effects) io.out(`  ${oneLine(effect)}\n`);
+    stateByFolder.set(folder, state);
     states.add(state);
   }
+  for (const [folder, state] of stateByFolder)
+    if (state === 'updated' || state === 'current')
+      states.add(await updateKinds(folder, { to, projectPaths: paths }, io));
 
   if (states.has('updated')) {
     const project = await findOwnProject();

@@ -7,8 +7,9 @@ import { BINDING, type CopyFiles, DENY_OFF, PARAMS, POLICY, readCopyFiles, TESTS
 import { compileForTrial, requireNoNewError, shippedDocuments } from '../edit-check/check-edit.ts';
 import { isBinding, loadFiles, type ProjectFiles, readPolicyFolders, withEdits } from '../project-files.ts';
 import { shippedFolder } from '../shipped.ts';
+import { planFurtherTwins } from './further-bindings.ts';
 import { excludingKinds, hasKindBinding, kindNotes, needsExclusion, withKindBindings } from './kind-bindings.ts';
-import { type PolicyKinds, readPolicyKinds, readsPodTemplates, withKindRule } from './kind-rule.ts';
+import { listOutdatedKinds, type PolicyKinds, readPolicyKinds, readsPodTemplates, withKindRule } from './kind-rule.ts';
 import { findDifferingTest } from './kind-trial.ts';
 
 export interface KindOptions {
@@ -35,6 +36,11 @@ export async function takesKinds(name: string, io: Io): Promise<boolean> {
   return readsPodTemplates(name, shipped.get(POLICY) ?? '');
 }
 
+/** Lists the kinds that an earlier release has added to the copy in `folder`. Rejects with `InputError`. */
+export async function outdatedKindsOf(name: string, folder: string): Promise<readonly string[]> {
+  return listOutdatedKinds(name, (await readCopyFiles(folder)).get(POLICY) ?? '');
+}
+
 /** Adds kinds to the copy of one policy. Rejects with `InputError` if a file cannot be read or written. */
 export async function addKinds(name: string, options: KindOptions, io: Io): Promise<KindOutcome> {
   io.progress(`checking ${name}`);
@@ -59,13 +65,10 @@ export async function addKinds(name: string, options: KindOptions, io: Io): Prom
   const changed = plan.files.filter(({ name: path, text }) => text !== plan.present.get(path));
   for (const { name: path, text } of changed) await writeWhole(path, text);
 
-  const ofOthers = changed
-    .filter(({ name: path }) => plan.otherPaths.includes(path))
-    .map(({ name: path }) => `\n  edited ${path}, so that its bindings match only what they did before`);
   const state = changed.length > 0 ? 'now' : 'already';
   return {
     isRefused: false,
-    outcome: `${state} judges ${options.kinds.join(' and ')}${ofOthers.join('')}`,
+    outcome: `${state} judges ${options.kinds.join(' and ')}${plan.notes.map((note) => `\n  ${note}`).join('')}`,
     actions: plan.actions,
   };
 }
@@ -76,8 +79,8 @@ interface KindPlan {
   readonly files: readonly ManifestFile[];
   /** Their present texts, by path. */
   readonly present: ReadonlyMap<string, string>;
-  /** The paths of those files that are not the copy's own. */
-  readonly otherPaths: readonly string[];
+  /** What happens to the bindings outside the copy's `binding.yaml`. */
+  readonly notes: readonly string[];
   readonly actions: string;
 }
 
@@ -98,22 +101,33 @@ function planKinds(
 
   const withBindings = (file: string): string => withKindBindings(file, copy.get(file) ?? '', policy, kinds);
   const bindings = withBindings(BINDING);
-  if (!kinds.every((kind) => hasKindBinding(bindings, kind)))
-    throw new InputError(`its ${BINDING} has no binding from which to make theirs`);
-
+  const spare = copy.has(DENY_OFF) ? [{ name: join(folder, DENY_OFF), text: withBindings(DENY_OFF) }] : [];
   const own = [
-    ...(copy.has(DENY_OFF) ? [{ name: join(folder, DENY_OFF), text: withBindings(DENY_OFF) }] : []),
     { name: join(folder, BINDING), text: bindings },
     { name: join(folder, POLICY), text: policyText },
   ];
+  const further = planFurtherTwins(editedOthers, withEdits(project, [...editedOthers, ...own]), {
+    folder,
+    policy,
+    kinds,
+  });
+  const otherFiles = withEdits(editedOthers, further.files);
+  if (
+    !kinds.every((kind) => [bindings, ...otherFiles.map(({ text }) => text)].some((text) => hasKindBinding(text, kind)))
+  )
+    throw new InputError(`its ${BINDING} has no binding from which to make theirs`);
+
+  const onlyExcluding = editedOthers
+    .filter((file, index) => file.text !== others[index]?.text && otherFiles.includes(file))
+    .map((file) => `edited ${file.name}, so that its bindings match only what they did before`);
   return {
     policy,
-    files: [...editedOthers, ...own],
+    files: [...otherFiles, ...spare, ...own],
     present: new Map([
       ...others.map((file) => [file.name, file.text] as const),
       ...[...copy].map(([file, text]) => [join(folder, file), text] as const),
     ]),
-    otherPaths: others.map((file) => file.name),
+    notes: [...onlyExcluding, ...further.notes],
     actions: kindNotes(bindings, policy),
   };
 }

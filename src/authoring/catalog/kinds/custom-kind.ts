@@ -52,9 +52,8 @@ export function ruleCovers(
 /** Lists what a user must know before relying on kinds: whether they are tested, and what an outage does to them. */
 export function kindCaveats(kinds: readonly string[]): readonly string[] {
   const outage = [
-    `The prefilter cannot evaluate ${kinds.join(' or ')}, so each write of one calls the function.`,
-    'In an outage they are admitted unchecked, and their Pods are treated as before.',
-    'With `failClosed`, an outage refuses even compliant ones if a binding denies them, or if the prefilter is off.',
+    `The prefilter cannot evaluate the Pod template of ${kinds.join(' or ')}, so a new or changed template calls the function.`,
+    'Where a binding denies them, an outage refuses such a request even if it is compliant. Other updates go on.',
   ];
   return [...kinds.filter((kind) => !TESTED_KINDS.includes(kind)).flatMap(untestedCaveats), ...outage];
 }

@@ -54,6 +54,35 @@ export function withKindBindings(file: string, text: string, policy: PolicyKinds
   return joinFile(text, [...documents, ...twins.map((twin) => writeTwin(twin, text))]);
 }
 
+/**
+ * Builds the twins that the bindings for Deployments in a further file lack. `existing` has all bindings of the project.
+ * A twin exists if a binding has its name, or its `spec`.
+ */
+export function missingTwins(
+  bindings: readonly JsonObject[],
+  existing: readonly JsonObject[],
+  kind: string,
+  policy: PolicyKinds,
+): readonly { readonly model: string; readonly twin: JsonObject }[] {
+  const exists = (twin: JsonObject): boolean =>
+    existing.some(
+      (other) => nameOf(other) === nameOf(twin) || goJson(other['spec'] ?? null) === goJson(twin['spec'] ?? null),
+    );
+
+  return bindings
+    .filter((model) => isBindingOf(policy, model) && operationsOn(DEPLOYMENTS, model, policy).length > 0)
+    .map((model) => ({
+      model: nameOf(model),
+      twin: twinOf(model, `${nameOf(model)}-${suffixOf(kind, policy)}`, kind, operationsOn(DEPLOYMENTS, model, policy)),
+    }))
+    .filter(({ twin }) => !exists(twin));
+}
+
+/** Appends twins to the text of a YAML file, which can be empty. */
+export function withTwins(text: string, twins: readonly JsonObject[]): string {
+  return joinFile(text, [...splitFile(text), ...twins.map((twin) => writeTwin(twin, text))]);
+}
+
 export function hasKindBinding(text: string, kind: string): boolean {
   return bindingsForKind(splitFile(text), kind).length > 0;
 }

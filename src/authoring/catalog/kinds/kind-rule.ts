@@ -13,6 +13,7 @@ import { ruleCovers, ruleForKind, splitKind } from './custom-kind.ts';
 const RULES = ['spec', 'matchConstraints', 'resourceRules'];
 const EXCLUDED_RULES = ['spec', 'matchConstraints', 'excludeResourceRules'];
 const CONDITIONS = ['spec', 'matchConditions'];
+const HAS_TEMPLATE = 'dyn(object).?spec.?template.?spec.?containers[?0].hasValue()';
 
 /** An added kind is treated as this one is. */
 export const DEPLOYMENTS = 'deployments.apps';
@@ -48,12 +49,12 @@ export function readsPodTemplates(name: string, text: string): boolean {
 }
 
 /**
- * Adds a resource rule for a kind, and a match condition that lets an object without a template pass. The rest of the
- * text stays as it is written. Throws `InputError` if the copy cannot take the kind.
+ * Adds a resource rule for a kind, and a match condition that lets an object without a new template pass. The rest of
+ * the text stays as it is written. Throws `InputError` if the copy cannot take the kind.
  */
 export function withKindRule(name: string, text: string, kind: string): string {
   const { kinds, operations } = readPolicyKinds(name, text);
-  if (kinds.includes(kind)) return text;
+  if (kinds.includes(kind)) return withCurrentCondition(text, kind);
 
   const policy = findPolicy(name, text);
   if (!policy) throw new InputError(`its ${POLICY} has no policy of that name, or cannot be read`);
@@ -63,7 +64,7 @@ export function withKindRule(name: string, text: string, kind: string): string {
 
   const additions = [
     { path: RULES, item: `- ${formatRule(ruleForKind(kind, operations))}\n` },
-    { path: CONDITIONS, item: conditionText(kind) },
+    { path: CONDITIONS, item: conditionText(kind, text) },
   ];
   const edited = additions.reduce((result, { path, item }) => appendItem(name, result, path, item), text);
 
@@ -77,14 +78,47 @@ export function withKindRule(name: string, text: string, kind: string): string {
   return verifyEdit(POLICY, edited, expected, 'its rules and match conditions');
 }
 
-function conditionText(kind: string): string {
-  const { resource, group } = splitKind(kind);
-  return `# An object without a Pod template passes. Keep this name: postern knows the added kind by it.
+/** Lists the added kinds whose match condition still judges each update, as 0.15.0 wrote it. */
+export function listOutdatedKinds(name: string, text: string): readonly string[] {
+  return readPolicyKinds(name, text).kinds.filter((kind) => withCurrentCondition(text, kind) !== text);
+}
+
+function conditionText(kind: string, policyText: string): string {
+  const lines = [isOtherKind(kind), ...templateTests(policyText)];
+  return `# An object without a new Pod template passes. Keep this name: postern knows the added kind by it.
 - name: ${addedKindCondition(kind)}
   expression: >-
-    request.resource.group != '${group}' || request.resource.resource != '${resource}' ||
-    dyn(object).?spec.?template.?spec.?containers[?0].hasValue()
+    ${lines.join('\n    ')}
 `;
+}
+
+function isOtherKind(kind: string): string {
+  const { resource, group } = splitKind(kind);
+  return `request.resource.group != '${group}' || request.resource.resource != '${resource}' ||`;
+}
+
+/** The lines of CEL that are true for a new or changed template, or for new `replicas` if the policy reads those. */
+function templateTests(policyText: string): readonly string[] {
+  const fields = /spec\.\??replicas\b/.test(policyText) ? ['template', 'replicas'] : ['template'];
+  const changes = fields.map((field) => `dyn(object).?spec.?${field} != dyn(oldObject).?spec.?${field}`);
+  return [`${HAS_TEMPLATE} &&`, `(${['oldObject == null', ...changes].join(' || ')})`];
+}
+
+/** Extends a kind's match condition that ends with `HAS_TEMPLATE`. One that the team has rewritten stays as it is. */
+function withCurrentCondition(text: string, kind: string): string {
+  const lines = text.split(/\r?\n/);
+  const at = lines.findIndex((line, index) => {
+    const isLast = indentOf(lines[index + 1] ?? '').length < indentOf(line).length;
+    return line.trim() === HAS_TEMPLATE && lines[index - 1]?.trim() === isOtherKind(kind) && isLast;
+  });
+  if (at < 0) return text;
+
+  const tests = templateTests(text).map((test) => indentOf(lines[at] ?? '') + test);
+  return withLineEndsOf(text, lines.toSpliced(at, 1, ...tests).join('\n'));
+}
+
+function indentOf(line: string): string {
+  return line.slice(0, line.length - line.trimStart().length);
 }
 
 /** Formats a rule on lines of its own, as the shipped ones are. */

@@ -74,7 +74,7 @@ it('can be repeated, says what an outage does, and adds a second kind', async ()
   const before = snapshot();
   expect(await add(KIND)).toEqual({
     code: 0,
-    text: expect.stringMatching(/already judges[\s\S]*outage[\s\S]*failClosed/),
+    text: expect.stringMatching(/already judges[\s\S]*an outage refuses/),
   });
   expect(snapshot()).toEqual(before);
 
@@ -150,7 +150,9 @@ it.each([
   await add('');
   writeFileSync(join(folder, file), text);
 
-  expect((await add(KIND)).text).toContain(`edited ${join(folder, file)}`);
+  const said = (await add(KIND)).text;
+  expect(said).toContain(`edited ${join(folder, file)}`);
+  expect(said).toContain(`the binding strict in ${join(folder, file)} does not judge rollouts.argoproj.io`);
   expect([await actionsOn('Rollout'), await actionsOn('Deployment')]).toEqual([
     WARNED,
     expect.arrayContaining(['Deny strict']),
@@ -160,6 +162,41 @@ it.each([
     text.includes(NEIGHBOUR),
     !text.includes('\r'),
   ]);
+});
+
+const IN_SHOP = { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'shop' } } };
+
+it.each([
+  ['more.yaml', stringify(strict(IN_SHOP))],
+  ['more.json', JSON.stringify(strict(IN_SHOP))],
+])("a binding in the copy's file %s denies the kind where it denies Deployments", async (file, text) => {
+  await add('');
+  writeFileSync(pathOf(file), text);
+
+  expect((await add(KIND)).text).toMatch(/new binding strict-rollouts in \S+ denies rollouts.argoproj.io where strict/);
+  expect([await actionsOn('Rollout'), await actionsOn('Rollout', { namespace: 'lab' })]).toEqual([
+    [...WARNED, 'Deny strict-rollouts'],
+    WARNED,
+  ]);
+
+  const before = snapshot();
+  expect((await add(KIND)).text).toContain('already judges');
+  expect(snapshot()).toEqual(before);
+});
+
+it('an update extends a kind that 0.15.0 has added, once', async () => {
+  await add(KIND);
+  const current = read('policy.yaml');
+  edit('policy.yaml', / &&\n.*oldObject == null \|\| dyn.*/, '');
+  const excludeResourceRules = [{ ...EVERYTHING, apiGroups: ['argoproj.io'] }];
+  writeFileSync(pathOf('more.yaml'), stringify(strict({ excludeResourceRules })));
+
+  expect(await add('--update')).toEqual({
+    code: 0,
+    text: expect.stringMatching(/looser: an update .*\n.*strict-rollouts/),
+  });
+  expect([read('policy.yaml'), await actionsOn('Rollout')]).toEqual([current, [...WARNED, 'Deny strict-rollouts']]);
+  expect((await add('--update')).text).not.toContain('is updated');
 });
 
 const ruleFor = (group, resource) =>
