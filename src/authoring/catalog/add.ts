@@ -7,6 +7,7 @@ import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 import { BINDING, type CopyFiles, DENY_OFF, FILES, OLD_DENY, readCopyFiles, SETTINGS } from './copy-files.ts';
+import { emptyParamsNote } from './empty-params.ts';
 import { recordCopy } from './origin.ts';
 import { checkedCopies, type PlannedCopy } from './planned-copies.ts';
 import { readShippedPolicies, shippedFolder } from './shipped.ts';
@@ -24,7 +25,7 @@ export interface AddOptions {
 }
 
 export interface Added {
-  /** The new folders. None when any exists. `note` says what holds for workloads. */
+  /** The new folders. None when any exists. `note` says what holds for workloads, and if the params are empty. */
   readonly added: readonly { readonly folder: string; readonly note: string }[];
   /** `patch` is a unified diff from the copy to the shipped policy, without the user's params; empty when they are equal. */
   readonly existing: readonly { readonly folder: string; readonly patch: string }[];
@@ -60,7 +61,8 @@ export async function addPolicies(options: AddOptions, io: Io): Promise<Added> {
       await writeFile(join(folder, name), text, { flag: 'wx' });
     }
     await recordCopy(folder, source);
-    added.push({ folder, note: workloads ? caveat : workloadNote(files.get(BINDING) ?? '') });
+    const ofWorkloads = workloads ? caveat : workloadNote(files.get(BINDING) ?? '');
+    added.push({ folder, note: ofWorkloads + emptyParamsNote(folder, files) });
   }
   return { added, existing };
 }

@@ -15,6 +15,7 @@ import { InputError } from '#engine/diagnostics';
 import { isList, isObject, type Json, valueAt, withMember } from '#engine/values';
 import { type AddOptions, requireShipped } from './add.ts';
 import { BINDING, type CopyFiles, DENY_OFF, OLD_DENY, POLICY, readCopyFiles } from './copy-files.ts';
+import { emptyParamsNote } from './empty-params.ts';
 import { keepingKindBindings, kindNotes, withoutKindBindings } from './kinds/kind-bindings.ts';
 import { readPolicyKinds } from './kinds/kind-rule.ts';
 import { checkedCopies, type PlannedCopy } from './planned-copies.ts';
@@ -61,7 +62,7 @@ export async function enforcePolicies(options: Omit<AddOptions, 'deny'>, io: Io)
     const text = isExtended ? outcome.replace(/^denies \w+/, 'denies now, workloads too') : outcome;
     const bindings = files.get(BINDING) ?? '';
     const ofKinds = kindNotes(bindings, readPolicyKinds(name, files.get(POLICY) ?? ''));
-    return `${folder} ${text}${workloads ? caveat : workloadNote(bindings)}${ofKinds}`;
+    return `${folder} ${text}${workloads ? caveat : workloadNote(bindings)}${ofKinds}${emptyParamsNote(folder, files)}`;
   });
 }
 

@@ -5,5 +5,6 @@ export { correct, dropRefusedFixes, type Linted, lintAll } from './lint-sources.
 export { type RepairedObject, repairedObject } from './patch-evidence.ts';
 export { findTraps } from './traps/index.ts';
 export { unnamedVersions } from './traps/other-versions.ts';
+export { emptyShippedParam } from './traps/shipped-params.ts';
 export type { FilteringCluster } from './unfiltered.ts';
 export { lintWebhooks } from './webhooks/lint.ts';

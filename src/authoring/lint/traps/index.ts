@@ -39,7 +39,7 @@ import { quantityOfInteger } from './quantities.ts';
 import { readingsOf } from './readings.ts';
 import { repeatedChange } from './repeated-change.ts';
 import { sharedFields } from './shared-fields.ts';
-import { mistypedShippedParam } from './shipped-params.ts';
+import { emptyShippedParam, mistypedShippedParam } from './shipped-params.ts';
 import { subresourceGaps } from './subresources.ts';
 import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
 import { blockedFinalizers, immutableUpdate, paramBlocksDeletion, refusedReapply } from './updates.ts';
@@ -51,6 +51,7 @@ export const TRAPS: readonly Trap[] = [
   absentNamespace,
   namelessDeletion,
   mistypedShippedParam,
+  emptyShippedParam,
   initContainers,
   expressionInMessage,
   privateMessage,

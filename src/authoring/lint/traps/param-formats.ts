@@ -24,6 +24,15 @@ export interface ShippedParams {
   readonly keys?: Readonly<Record<string, ParamFormat>>;
   /** The format of further keys and their values, if the policy takes any. */
   readonly others?: ParamFormat & { readonly key: ValueFormat };
+  /** Set if empty params switch the policy, or its main check, off. */
+  readonly needs?: {
+    /** The params are empty if none of these keys has a value. Absent if any key will do, even without a value. */
+    readonly keys?: readonly string[];
+    /** Completes "it lists no …". */
+    readonly noun: string;
+    /** Completes "so the policy …". */
+    readonly effect: string;
+  };
 }
 
 const matching = (noun: string, example: string, pattern: RegExp): ValueFormat => ({
@@ -55,7 +64,7 @@ const IMAGE_PREFIX = matching(
 const KEY_PREFIX = matching(
   'how a key begins, with `{namespace}` as its only placeholder',
   'teams/{namespace}/',
-  /^(?!\s|- )(?:[^,*{}]|\{namespace\})+(?<!\s)$/,
+  /^(?!\s|- |push:(?! \S))(?:[^,*{}]|\{namespace\})+(?<!\s)$/,
 );
 const MIRROR = matching(
   'a registry with an optional path',
@@ -97,6 +106,13 @@ const REGISTRY: ValueFormat = {
 const listOf = (value: ValueFormat): ParamFormat => ({ value, isList: true });
 const trimmedListOf = (value: ValueFormat): ParamFormat => ({ value, isList: true, isTrimmed: true });
 
+const denyingBy = (noun: string, ...keys: string[]): Pick<ShippedParams, 'needs'> => ({
+  needs: { noun, effect: 'admits everything', ...(keys.length > 0 && { keys }) },
+});
+const patchingBy = (noun: string, ...keys: string[]): Pick<ShippedParams, 'needs'> => ({
+  needs: { noun, effect: 'changes nothing', ...(keys.length > 0 && { keys }) },
+});
+
 const ROLES: ShippedParams = { keys: { roles: listOf(ROLE) } };
 const POD_SECURITY: ShippedParams = {
   keys: {
@@ -110,32 +126,38 @@ const POD_SECURITY: ShippedParams = {
 /** The formats of the shipped policies' params, by the name of the policy. */
 export const SHIPPED_PARAMS: ReadonlyMap<string, ShippedParams> = new Map(
   Object.entries({
-    'argo-projects': { keys: { projects: listOf(NAME) } },
-    'certificate-issuers': { others: { key: NAME, ...listOf(NAMESPACE) } },
+    'argo-projects': {
+      keys: { projects: listOf(NAME) },
+      needs: { keys: ['projects'], noun: 'project', effect: 'admits every project' },
+    },
+    'certificate-issuers': { others: { key: NAME, ...listOf(NAMESPACE) }, ...denyingBy('issuer') },
     'cluster-admins': { keys: { subjects: trimmedListOf(SUBJECT) } },
     'external-ips': { keys: { addresses: listOf(ADDRESS) } },
-    'external-secret-keys': { others: { key: NAME, ...listOf(KEY_PREFIX) } },
+    'external-secret-keys': { others: { key: NAME, ...listOf(KEY_PREFIX) }, ...denyingBy('store') },
     'host-path-volumes': { keys: { folders: listOf(FOLDER) } },
-    'image-mirror': { others: { key: REGISTRY, value: MIRROR, urlVariable: 'mirrors' } },
+    'image-mirror': { others: { key: REGISTRY, value: MIRROR, urlVariable: 'mirrors' }, ...patchingBy('registry') },
     'image-registries': { keys: { registries: trimmedListOf(IMAGE_PREFIX) } },
-    'ingress-classes': { others: { key: NAME, ...listOf(NAMESPACE) } },
-    'ingress-hosts': { others: { key: DOMAIN, ...listOf(NAMESPACE) } },
-    'namespace-labels': { keys: { labels: listOf(LABEL), annotations: listOf(LABEL) } },
-    'owner-labels': { keys: { labels: listOf(LABEL), groups: listOf(ACCOUNT) } },
+    'ingress-classes': { others: { key: NAME, ...listOf(NAMESPACE) }, ...denyingBy('class') },
+    'ingress-hosts': { others: { key: DOMAIN, ...listOf(NAMESPACE) }, ...denyingBy('domain') },
+    'namespace-labels': {
+      keys: { labels: listOf(LABEL), annotations: listOf(LABEL) },
+      ...patchingBy('label or annotation', 'labels', 'annotations'),
+    },
+    'owner-labels': { keys: { labels: listOf(LABEL), groups: listOf(ACCOUNT) }, ...denyingBy('label', 'labels') },
     'pod-exec': { keys: { groups: listOf(ACCOUNT) } },
     'pod-security-baseline': POD_SECURITY,
     'pod-security-restricted': POD_SECURITY,
-    'priority-classes': { others: { key: NAME, ...listOf(NAMESPACE) } },
-    'pull-secrets': { keys: { secrets: trimmedListOf(NAME) } },
+    'priority-classes': { others: { key: NAME, ...listOf(NAMESPACE) }, ...denyingBy('class') },
+    'pull-secrets': { keys: { secrets: trimmedListOf(NAME) }, ...patchingBy('Secret', 'secrets') },
     'rbac-cluster-control': ROLES,
     'rbac-escalation': ROLES,
     'rbac-pod-creation': ROLES,
     'rbac-secrets': ROLES,
     'rbac-wildcards': ROLES,
     replicas: { keys: { min: { value: COUNT } } },
-    'required-labels': { keys: { labels: listOf(LABEL) } },
+    'required-labels': { keys: { labels: listOf(LABEL) }, ...denyingBy('label', 'labels') },
     'resource-limits': { keys: { maxCpu: { value: QUANTITY }, maxMemory: { value: QUANTITY } } },
-    'service-types': { others: { key: SERVICE_TYPE, ...listOf(NAMESPACE) } },
+    'service-types': { others: { key: SERVICE_TYPE, ...listOf(NAMESPACE) }, ...denyingBy('type') },
     'storage-sizes': { others: { key: NAME, value: QUANTITY } },
     'topology-spread': { keys: { replicas: { value: COUNT } } },
     'unique-route-hosts': { keys: { shared: listOf(NAMESPACE) } },

@@ -1,5 +1,5 @@
-/** A param of a shipped policy that is typed in a way which the policy does not understand, such as a list with commas. */
-import type { PolicyDocument } from '#compiler/compile';
+/** A param of a shipped policy that is typed in a way which the policy does not understand, such as a list with commas, or that is empty. */
+import { type PolicyDocument, readPath } from '#compiler/compile';
 import { nearest } from '#engine/kubernetes';
 import { objectAt, stringAt } from '#engine/values';
 import { type ParamFormat, SHIPPED_PARAMS, type ShippedParams, type ValueFormat } from './param-formats.ts';
@@ -22,6 +22,29 @@ export const mistypedShippedParam: Trap = {
   },
 };
 
+export const emptyShippedParam: Trap = {
+  code: 'empty-param',
+  find: (policy) => {
+    const { name } = policy.document;
+    const needs = SHIPPED_PARAMS.get(name)?.needs;
+    if (!needs || !isCopy(policy.document)) return [];
+
+    return policy.params
+      .filter((document) => isEmpty(document, needs.keys))
+      .map((document) => ({
+        document,
+        place: objectAt(document.object, 'data') ? ['data'] : ['metadata', 'name'],
+        message: `the param of ${name} lists no ${needs.noun}, so the policy ${needs.effect}`,
+        help: "fill it in as the policy's README says, or remove the policy",
+      }));
+  },
+};
+
+function isEmpty({ object }: PolicyDocument, neededKeys: readonly string[] | undefined): boolean {
+  if (neededKeys) return neededKeys.every((key) => stringAt(object, 'data', key).trim() === '');
+  return Object.keys(objectAt(object, 'data') ?? {}).length === 0;
+}
+
 /** A team's own policy can have the name of a shipped one, but hardly the annotations from which the catalog is made. */
 function isCopy({ object }: PolicyDocument): boolean {
   return stringAt(object, 'metadata', 'annotations', 'postern/kubernetes') !== '';
@@ -37,8 +60,15 @@ function checkEntry(
   if (format) return [...(others ? checkValue(key, others.key) : []), ...checkValues(text, format, policy)];
 
   // A copy can have been edited to read more keys.
-  const meant = policy.query.selects(key) ? undefined : nearest(key, Object.keys(keys));
+  const meant = readsKey(key, policy) ? undefined : nearest(key, Object.keys(keys));
   return meant ? [{ message: `the policy does not read the key \`${key}\``, help: `write \`${meant}\`` }] : [];
+}
+
+/** Whether the policy reads a key. A field of the object, or a variable, that has the same name does not count. */
+function readsKey(key: string, { query }: TrapPolicy): boolean {
+  const paths = query.nodes.flatMap((node) => readPath(node) ?? []).filter((path) => path.endsWith(`.${key}`));
+  const isNamesake = (path: string): boolean => /^(?:object|oldObject)\./.test(path) || path === `variables.${key}`;
+  return query.selects(key) && (paths.length === 0 || !paths.every(isNamesake));
 }
 
 function checkValues(

@@ -7,10 +7,10 @@ import { found } from './found.ts';
 const pathOf = (name, file) => new URL(`../../../../policies/${name}/${file}.yaml`, import.meta.url);
 const read = (name, file) => readFileSync(pathOf(name, file), 'utf8');
 
-function warnings(name, data, edit = (policy) => policy) {
+function warnings(name, data, edit = (policy) => policy, code = 'shipped-param') {
   const typed = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'kube-system' }, data };
   const params = data ? JSON.stringify(typed) : read(name, 'params');
-  return found('shipped-param', [edit(read(name, 'policy')), read(name, 'binding'), params].join('\n---\n'));
+  return found(code, [edit(read(name, 'policy')), read(name, 'binding'), params].join('\n---\n'));
 }
 
 it('each shipped policy with params has their formats, and its own params fit them', () => {
@@ -40,6 +40,8 @@ it.each([
   ['a relative folder', 'host-path-volumes', { folders: 'mnt/disks' }, 'absolute path'],
   ['a unit that Kubernetes lacks', 'resource-limits', { maxMemory: '32GB' }, '"32GB" is not a quantity'],
   ['a number with a line end', 'replicas', { min: '2\n' }, 'write `2`'],
+  ['a key that the object has too', 'argo-projects', { project: 'default' }, 'write `projects`'],
+  ['a push without its space', 'external-secret-keys', { vault: 'push:shared/' }, 'how a key begins'],
   ['a key in another case', 'resource-limits', { maxCPU: '4' }, 'write `maxCpu`'],
 ])('%s is named', (_, name, data, advice) => {
   expect(warnings(name, data)).toEqual([expect.stringContaining(advice)]);
@@ -48,7 +50,7 @@ it.each([
 it.each([
   ['a mirror as a URL', 'image-mirror', { 'docker.io': 'https://mirror.example.com:5000/hub/\n' }],
   ['spaces that the policy trims', 'image-registries', { registries: ' ghcr.io/shop/ \n\n' }],
-  ['prefixes of keys', 'external-secret-keys', { vault: 'teams/{namespace}/\nShared items/\n' }],
+  ['prefixes of keys', 'external-secret-keys', { vault: 'teams/{namespace}/\nShared items/\npush: scratch/' }],
   ['a group of LDAP', 'pod-exec', { groups: 'CN=Site Ops,OU=groups' }],
   ['a folder with a final slash', 'host-path-volumes', { folders: '/mnt/disks/' }],
   ['an address of IPv6', 'external-ips', { addresses: '2001:db8::1' }],
@@ -69,4 +71,27 @@ it.each([
   ['an own policy with the same name', (policy) => policy.replace(/ +postern\/kubernetes.*\n/, '')],
 ])('%s is left alone', (_, edit) => {
   expect(warnings('required-labels', { labels: 'team,owner' }, edit)).toEqual([]);
+});
+
+const emptyParams = (name, data) => warnings(name, data, undefined, 'empty-param');
+
+it('the policies that ship switched off are named', () => {
+  expect([...SHIPPED_PARAMS.keys()].filter((name) => emptyParams(name).length > 0)).toEqual([
+    'certificate-issuers',
+    'external-secret-keys',
+    'image-mirror',
+    'ingress-classes',
+    'ingress-hosts',
+    'pull-secrets',
+  ]);
+});
+
+it.each([
+  ['argo-projects', { projects: '\n' }, ['lists no project, so the policy admits every project']],
+  ['argo-projects', { project: 'default' }, ['lists no project']],
+  ['service-types', {}, ['lists no type, so the policy admits everything']],
+  ['certificate-issuers', { public: '' }, []],
+  ['namespace-labels', { annotations: 'owner' }, []],
+])('%s with the params %j is reported as switched off: %j', (name, data, texts) => {
+  expect(emptyParams(name, data)).toEqual(texts.map((text) => expect.stringContaining(text)));
 });

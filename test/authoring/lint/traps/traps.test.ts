@@ -223,6 +223,16 @@ describe.each<readonly [string, readonly Row[]]>([
         patch('[JSONPatch{op: "add", path: "/metadata/labels/a", value: "b"}]'),
         'an object without `metadata.labels` makes the patch fail: `add` does not create the parent',
       ],
+      ...['labels', 'annotations'].map(
+        (field): Row => [
+          `one of the ${field} of a custom kind`,
+          mutating({
+            rule: '{apiGroups: [example.com], apiVersions: [v1], operations: [CREATE], resources: [pools]}',
+            spec: neverReinvoked(jsonPatch(`[JSONPatch{op: "add", path: "/metadata/${field}/a", value: "b"}]`)),
+          }),
+          `an object without \`metadata.${field}\` makes the patch fail: \`add\` does not create the parent`,
+        ],
+      ),
       [
         'a label with an escaped key',
         patch('[JSONPatch{op: "add", path: "/metadata/labels/" + jsonpatch.escapeKey("a/b"), value: "b"}]'),
