@@ -22,9 +22,11 @@ export interface Enforcement {
 export interface Refusal {
   /** A sentence with the policy, the cause and the fix. */
   readonly text: string;
-  /** False if it depends on a param that nobody could look for. */
+  /** False if it depends on a param that nobody could look for, or on a resource that the cluster does not serve. */
   readonly isCertain: boolean;
 }
+
+const ONCE_SERVED = 'once the cluster serves its resources, ';
 
 /**
  * Lists the policies that refuse all requests for a resource in `after`, and in none of `before`. `cluster` is absent if
@@ -38,13 +40,22 @@ export async function findNewErrors(
   const refusals: Refusal[] = [];
 
   for (const policy of allPolicies(after.view)) {
-    for (const [reason, group] of groupBy(await newlyRefusedBy(policy, before, after, cluster), reasonOf)) {
-      const resources = [...new Set(group.map(({ resource }) => resource))];
-      const text = `${policyText(policy)} would refuse every request for ${resources.join(', ')} that it applies to, because ${reason}`;
-      refusals.push({ text, isCertain: true });
-    }
+    const refused = await newlyRefusedBy(policy, before, after, cluster);
+    const served = await keepServed(refused, policy, cluster);
+    const unserved = refused.filter((refusal) => !served.includes(refusal) && requestsFor(refusal, policy).length > 0);
+
+    for (const text of errorTexts(policy, served)) refusals.push({ text, isCertain: true });
+    for (const text of errorTexts(policy, unserved)) refusals.push({ text: ONCE_SERVED + text, isCertain: false });
   }
   return refusals;
+}
+
+/** Formats one sentence for each reason. */
+function errorTexts(policy: CompiledPolicy, refused: readonly RefusedResource[]): readonly string[] {
+  return [...groupBy(refused, reasonOf)].map(([reason, group]) => {
+    const resources = [...new Set(group.map(({ resource }) => resource))];
+    return `${policyText(policy)} would refuse every request for ${resources.join(', ')} that it applies to, because ${reason}`;
+  });
 }
 
 /** Leaves out what the policy has refused before. A policy that is gone and had the same error is its former name. */
@@ -69,7 +80,7 @@ async function newlyRefusedBy(
       refused = refused.filter((refusal) => !known.some((other) => isSame(other, refusal)));
     }
   }
-  return keepServed(refused, policy, cluster);
+  return refused;
 }
 
 function refusedBy(policy: CompiledPolicy, { view, failClosed }: Enforcement): readonly RefusedResource[] {
@@ -84,11 +95,12 @@ async function keepServed(
 ): Promise<readonly RefusedResource[]> {
   const served: RefusedResource[] = [];
 
-  for (const refusal of refused) {
-    const requests = listMatchedRequests(policy, policy.bindings).filter(({ entry }) => entry === refusal.resource);
-    if (await servesRequests(cluster, requests)) served.push(refusal);
-  }
+  for (const refusal of refused) if (await servesRequests(cluster, requestsFor(refusal, policy))) served.push(refusal);
   return served;
+}
+
+function requestsFor({ resource }: RefusedResource, policy: CompiledPolicy): Reach['requests'] {
+  return listMatchedRequests(policy, policy.bindings).filter(({ entry }) => entry === resource);
 }
 
 /** A param that the cluster must have, or else a binding refuses every request. */
@@ -128,12 +140,14 @@ export async function findLostParams(
 
     const presence = await lookFor(param, cluster);
     if (presence === 'present' || (presence === 'unknown' && withSameParam.length > 0)) continue;
-    if (!(await servesRequests(cluster, reach.requests))) continue;
+    if (reach.requests.length === 0) continue;
+    const isServed = await servesRequests(cluster, reach.requests);
 
     // The param of a new opt-in can come with the first object that has the label.
     const isNewOptIn = optIn !== undefined && !before.some(({ view }) => hasBinding(view, policy, binding, optIn));
     const isCertain =
       cluster !== undefined &&
+      isServed &&
       presence === 'absent' &&
       !isNewOptIn &&
       !(await selectsNothing(cluster, reach, excluded)) &&
@@ -142,7 +156,8 @@ export async function findLostParams(
       presence === 'absent'
         ? `because neither the cluster nor the files that its labels select have ${paramText(param)}; check its labels and \`postern/clusters\`, or create the param`
         : `unless the cluster has ${paramText(param)}, which is not among the files that its labels select`;
-    refusals.push({ text: `binding ${binding} would refuse every request that it applies to, ${cause}`, isCertain });
+    const text = `binding ${binding} would refuse every request that it applies to, ${cause}`;
+    refusals.push({ text: isServed ? text : ONCE_SERVED + text, isCertain });
   }
   return refusals;
 }

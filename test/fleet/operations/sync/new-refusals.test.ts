@@ -104,7 +104,9 @@ it('a cluster that cannot be read gets a warning', async () => {
   expect(refusalsOf(await world.sync(BY_LABEL, { isDryRun: true }))).toEqual([expect.stringContaining('unless')]);
 });
 
-it('a param is not missed for a custom resource that the cluster does not serve', async () => {
+const ONCE_SERVED = expect.stringMatching(/once the cluster serves its resources, .* would refuse every request/);
+
+it('a missing param only warns for a custom resource that the cluster does not serve', async () => {
   const world = await worldWith([MAPS]);
   const { client } = world.cluster('prod');
   const { list } = client;
@@ -112,7 +114,7 @@ it('a param is not missed for a custom resource that the cluster does not serve'
     query.resource === 'pools.example.com' ? Promise.reject(new ClusterError('not-served', 'no pools')) : list(query);
   const forPools = needing(LIMITS, { spec: { matchConstraints: UNMERGED[0].spec.matchConstraints } });
 
-  expect(refusalsOf(await world.sync([MAPS, forPools], { isDryRun: true }))).toEqual([]);
+  expect(refusalsOf(await world.sync([MAPS, forPools], { isDryRun: true }))).toEqual([ONCE_SERVED]);
 
   client.list = list;
   await expect(world.sync([MAPS, forPools])).rejects.toThrow(REFUSES);
@@ -125,7 +127,7 @@ it('a mutation without its definition does not stop a sync for a cluster that do
   client.list = (query) =>
     query.resource === 'pools.example.com' ? Promise.reject(new ClusterError('not-served', 'no pools')) : list(query);
 
-  expect(refusalsOf(await world.sync([MAPS, UNMERGED], { isDryRun: true }))).toEqual([]);
+  expect(refusalsOf(await world.sync([MAPS, UNMERGED], { isDryRun: true }))).toEqual([ONCE_SERVED]);
 });
 
 const SECRETS_TOO = {
@@ -404,7 +406,7 @@ it.each([
     return world.sync([MAPS, manifests], { isDryRun: true });
   };
 
-  expect(refusalsOf(await syncIf('not-served', 'apps'))).toEqual([]);
+  expect(refusalsOf(await syncIf('not-served', 'apps'))).toEqual([ONCE_SERVED]);
   await expect(syncIf(undefined, 'example.com')).rejects.toThrow(REFUSES);
   await expect(syncIf('forbidden', 'apps')).rejects.toThrow(REFUSES);
 });
