@@ -18,7 +18,7 @@ import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { isList, isObject, type Json, type JsonObject, objectAt, once, stringAt } from '#engine/values';
 import { type FileLine, isSkipped, type ObjectToJudge, type SkippedInput, skipped } from '../results.ts';
 import { CANNOT_RENDER, isToolSettings, isToolTemplate, YTT_VALUE } from './other-tools.ts';
-import { lineInSource, withTemplateLines } from './pod-template-lines.ts';
+import { cachingLineReader, lineInSource, type ReadLines, withTemplateLines } from './pod-template-lines.ts';
 
 /** Where a rendered object is written. `document` is its text, and `object` is null if that cannot be read. */
 export type PlaceFinder = (document: string, object: Json) => FileLine | undefined;
@@ -47,6 +47,7 @@ export function* readManifestDocuments(
   warn?: (text: string) => void,
 ): Generator<ObjectToJudge | SkippedInput> {
   const { file, chunks, origin, placeOf } = input;
+  const linesOf = cachingLineReader();
   try {
     if (wanted && !occursIn(chunks, wanted)) return;
     for (const document of splitDocuments(chunks)) {
@@ -70,7 +71,9 @@ export function* readManifestDocuments(
         const value = read.kind === 'value' ? read.value : null;
         const place = placeOf?.(document.text, value) ?? { file, line: origin === 'rendered' ? 1 : read.line };
         const found =
-          read.kind === 'value' ? readDocument(read, place, input) : skipOfUnparsable(read, document, input, place);
+          read.kind === 'value'
+            ? readDocument(read, place, input, linesOf)
+            : skipOfUnparsable(read, document, input, place);
         const carriesLoss = hasLoss && index === 0 && !isSkipped(found);
         yield carriesLoss ? { ...found, lostNamespaces: guessNamespaces(document.text) } : found;
         if (isToolTemplate(value, file)) yield skipped('warning', CANNOT_RENDER, place);
@@ -145,10 +148,11 @@ function readDocument(
   { value, lineOf }: Extract<ReadValue, { kind: 'value' }>,
   place: FileLine,
   input: TextInput,
+  linesOf: ReadLines,
 ): ObjectToJudge | SkippedInput {
   const found = classifyDocument(value, place, input);
   if (isSkipped(found)) return found;
-  return withTemplateLines(found, input.origin === 'rendered' ? (path) => lineInSource(place, path) : lineOf);
+  return withTemplateLines(found, input.origin === 'rendered' ? (path) => lineInSource(place, path, linesOf) : lineOf);
 }
 
 /** Decides whether a document is an object to judge, an invalid one, or not meant for Kubernetes at all. */

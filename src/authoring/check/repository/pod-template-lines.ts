@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { customPodTemplates } from '#authoring/simulate';
 import { type FieldPath, fieldText } from '#engine/kubernetes';
+import { memo } from '#engine/values';
 import type { FileLine, ObjectToJudge } from '../results.ts';
 
 /** Adds `templateLines` to a custom workload, and returns any other object unchanged. */
@@ -15,8 +16,8 @@ export function withTemplateLines(subject: ObjectToJudge, lineOf: (path: FieldPa
  * searches the text from the object's line on. If a key is not there, as when an `include` or a patch has added it,
  * the result is the line of the last key that was found.
  */
-export function lineInSource({ file, line }: FileLine, path: FieldPath): number {
-  const lines = readDocumentLines(file, line);
+export function lineInSource({ file, line }: FileLine, path: FieldPath, linesOf: ReadLines = readLines): number {
+  const lines = documentLines(linesOf(file), line);
 
   let index = 0;
   for (const step of path) {
@@ -27,17 +28,28 @@ export function lineInSource({ file, line }: FileLine, path: FieldPath): number 
   return line + index;
 }
 
-/** Reads the lines from `first` to the next `---`. Empty if the file cannot be read. */
-function readDocumentLines(file: string, first: number): readonly string[] {
+/** Returns the lines of a file, or none if it cannot be read. */
+export type ReadLines = (file: string) => readonly string[];
+
+/** Creates a function that reads each file once. It keeps the lines, so use it for one rendering only. */
+export function cachingLineReader(): ReadLines {
+  const cached = memo<readonly string[]>(Number.POSITIVE_INFINITY);
+  return (file) => cached(file, () => readLines(file));
+}
+
+function readLines(file: string): readonly string[] {
   try {
-    const lines = readFileSync(file, 'utf8')
-      .split('\n')
-      .slice(first - 1);
-    const end = lines.findIndex((text) => text.startsWith('---'));
-    return end < 0 ? lines : lines.slice(0, end);
+    return readFileSync(file, 'utf8').split('\n');
   } catch {
     return [];
   }
+}
+
+/** Returns the lines from the number `first` to the next `---`. */
+function documentLines(lines: readonly string[], first: number): readonly string[] {
+  let end = first - 1;
+  while (end < lines.length && !lines[end]?.startsWith('---')) end++;
+  return lines.slice(first - 1, end);
 }
 
 function findKey(lines: readonly string[], start: number, key: string): number | undefined {
