@@ -80,7 +80,7 @@ export interface Judged {
   readonly isBootstrapped?: true;
   /** Set if nothing says the object's namespace, and the verdict can depend on it. */
   readonly assumedNamespace?: string;
-  /** A line for each reason why Pods of a custom workload were not checked. They do not change `result`. */
+  /** A line for each part of a custom object that was not checked, such as its Pods. They do not change `result`. */
   readonly notes?: readonly string[];
   /** Lines for standard error, such as one for each warning that the API server would drop. */
   readonly hints?: readonly string[];

@@ -15,7 +15,7 @@ import { editAt, type JsonObject, once, stringAt } from '#engine/values';
 import { type FactSource, type FactsScope, type ImageSource, scopeOf } from '#runtime/facts';
 import { appliedUpdate } from './judge/applied-update.ts';
 import type { MissingFacts } from './judge/missing-facts.ts';
-import { REFERABLE_TYPES, ROLLOUT_TYPE, workloadRefOf } from './judge/workload-refs.ts';
+import { REFERABLE_TYPES, ROLLOUT_TYPE, referenceOf, type WorkloadReference } from './judge/workload-refs.ts';
 import { type ManifestRepository, openRepository } from './repository/repository.ts';
 import type { RepositoryOptions } from './repository/survey.ts';
 import { failsCheck, isSkipped, type ObjectToJudge, type Previous, type SkippedInput, skipped } from './results.ts';
@@ -71,7 +71,9 @@ export interface CheckSurroundings {
   /** The objects are those of an inventory, which leaves out values. */
   readonly isInventory?: boolean | undefined;
   /** Set if the Pods of custom workloads are judged. It has the objects that Rollouts name in `workloadRef`. */
-  readonly customWorkloads?: { readonly referencedWorkloads: readonly ObjectToJudge[] } | undefined;
+  readonly customWorkloads?:
+    | { readonly references: readonly WorkloadReference[]; readonly referencedWorkloads: readonly ObjectToJudge[] }
+    | undefined;
 }
 
 /** The objects to judge, and what is known of the cluster around them. */
@@ -180,10 +182,11 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
         const surroundings = { objects, clusterObjects, missingFacts: options.missingFacts };
         if (!options.withCustomWorkloads) return surroundings;
 
-        const referencedWorkloads = referencedIn(repository, clusterDocuments, (subject) =>
+        const references = referencesIn(repository);
+        const referencedWorkloads = referencedIn(references, repository, clusterDocuments, (subject) =>
           withPreviousState(subject, false),
         );
-        return { ...surroundings, customWorkloads: { referencedWorkloads } };
+        return { ...surroundings, customWorkloads: { references, referencedWorkloads } };
       }
 
       return {
@@ -251,20 +254,27 @@ function contextIn(
   return objects;
 }
 
+/** Lists the `workloadRef` of each Rollout of the files. */
+function referencesIn(repository: ManifestRepository): readonly WorkloadReference[] {
+  const references: WorkloadReference[] = [];
+  for (const document of repository([ROLLOUT_TYPE])) {
+    const reference = isSkipped(document) ? undefined : referenceOf(inItsNamespace(document));
+    if (reference) references.push(structuredClone(reference));
+  }
+  return references;
+}
+
 /**
- * Finds the objects whose names a Rollout of the files has in its `workloadRef`: first those of `clusterDocuments`, and
+ * Finds the objects whose names are in `references`: first those of `clusterDocuments`, and
  * then those of the files, each as `withPreviousState` makes it.
  */
 function referencedIn(
+  references: readonly WorkloadReference[],
   repository: ManifestRepository,
   clusterDocuments: readonly ObjectToJudge[],
   withPreviousState: (subject: ObjectToJudge) => ObjectToJudge,
 ): readonly ObjectToJudge[] {
-  const names = new Set<string>();
-  for (const document of repository([ROLLOUT_TYPE])) {
-    const reference = isSkipped(document) ? undefined : workloadRefOf(document.object);
-    if (reference) names.add(reference.name);
-  }
+  const names = new Set(references.map(({ name }) => name));
   if (names.size === 0) return [];
 
   const isReferenced = ({ object, role }: ObjectToJudge): boolean =>

@@ -10,6 +10,7 @@ import { type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/valu
 import { isBootstrapped, withGeneratedName } from '../drafts/violators.ts';
 import {
   formatObjectName,
+  type Judged,
   type ObjectFinding,
   type ObjectResult,
   type ObjectToJudge,
@@ -20,11 +21,13 @@ import {
 import { matchesRestart, restartOf } from '../stored/stored-requests.ts';
 import { type JudgeContext, quiet } from './context.ts';
 import type { RequestOrigin } from './decision-findings.ts';
+import { escapedRuleNotes } from './escaped-rules.ts';
 import { evaluateRequest, type RequestAnswer } from './evaluate-request.ts';
 import { mergeFindings } from './merge-findings.ts';
 import { NO_OPERATOR_PODS, type OperatorPods, predictOperatorPods } from './operator-pods.ts';
 import { evaluateOwnRequest, type OwnRequest } from './own-request.ts';
-import { findReferenced, withReferencedTemplate, workloadRefOf } from './workload-refs.ts';
+import { predictSecretCopies } from './secret-copies.ts';
+import { explainingReference, findReferenced, withReferencedTemplate, workloadRefOf } from './workload-refs.ts';
 
 /**
  * Judges one object. It evaluates up to four kinds of request, and merges their findings:
@@ -61,8 +64,23 @@ export async function judgeObject(given: ObjectToJudge, context: JudgeContext): 
     answers.push(await evaluateRestart(update, origin, objectAnswer, context));
   }
 
-  const operatorPods = referenced ? NO_OPERATOR_PODS : await predictOperatorPods(given, own, context);
-  return combineAnswers(given, { object, answers, creation, operatorPods }, context);
+  const operatorPods = await predict(given, own, referenced, context);
+  const result = combineAnswers(given, { object, answers, creation, operatorPods }, context);
+  return explainingReference(result, object, context.customWorkloads?.references ?? []);
+}
+
+/** Predicts what operators would make of a custom object, and notes the rules for Deployments that it escapes. */
+async function predict(
+  given: ObjectToJudge,
+  own: OwnRequest,
+  referenced: OwnRequest | undefined,
+  context: JudgeContext,
+): Promise<OperatorPods> {
+  const { stored } = own.answer;
+  if (!stored || referenced || !context.customWorkloads || context.isDraft) return NO_OPERATOR_PODS;
+
+  const predicted = (await predictSecretCopies(stored, context)) ?? (await predictOperatorPods(given, own, context));
+  return { ...predicted, notes: [...predicted.notes, ...(await escapedRuleNotes(stored, context))] };
 }
 
 /**
@@ -99,7 +117,7 @@ function combineAnswers(
   given: ObjectToJudge,
   { object, answers, creation, operatorPods }: ObjectEvaluation,
   context: JudgeContext,
-): ObjectResult {
+): Judged {
   const findings = [...mergeFindings(answers, creation, context), ...operatorPods.findings];
   const allAnswers = [...answers, ...operatorPods.answers];
   const { place } = given;

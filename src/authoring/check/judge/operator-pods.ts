@@ -32,8 +32,7 @@ export async function predictOperatorPods(
   { answer: { stored }, update }: OwnRequest,
   context: JudgeContext,
 ): Promise<OperatorPods> {
-  const isWanted = context.customWorkloads && !context.isDraft && couldMatch(context.rules, '', 'pods');
-  if (!isWanted || !stored) return NO_OPERATOR_PODS;
+  if (!stored || !couldMatch(context.rules, '', 'pods')) return NO_OPERATOR_PODS;
 
   const notChecked = (reason: string): OperatorPods => ({
     ...NO_OPERATOR_PODS,
@@ -81,11 +80,12 @@ async function judgeOperatorPods(
   };
 }
 
-/** Turns the answers for the Pods of one template into findings and notes that fail nothing. */
-function asPrediction(
+/** Turns the answers for the objects of one template into findings and notes that fail nothing. */
+export function asPrediction(
   answers: readonly RequestAnswer[],
   template: PodTemplatePlace,
   context: JudgeContext,
+  kind = 'Pod',
 ): OperatorPods {
   const all = mergeFindings(answers, undefined, context).map(({ couldDeny: _, ...finding }) => finding);
   // A failure without a policy says that the template cannot be decoded as a Pod.
@@ -104,7 +104,7 @@ function asPrediction(
       .filter(isOpen)
       .map(
         ({ policy, message }) =>
-          `its Pods from ${template.path} were not checked${policy && ` by ${policy}`}: ${message}`,
+          `its ${kind}s from ${template.path} were not checked${policy && ` by ${policy}`}: ${message}`,
       ),
     answers,
   };

@@ -5,8 +5,8 @@
 import { sep } from 'node:path';
 import { typeOf } from '#authoring/simulate';
 import { findTemplateKind } from '#engine/kubernetes';
-import { editAt, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
-import type { ObjectToJudge } from '../results.ts';
+import { editAt, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
+import type { Judged, ObjectToJudge } from '../results.ts';
 
 export const ROLLOUT_TYPE = 'argoproj.io/v1alpha1/Rollout';
 
@@ -31,12 +31,15 @@ export function findReferenced(
   candidates: readonly ObjectToJudge[],
 ): ObjectToJudge | undefined {
   const { kind, name } = workloadRefOf(rollout.object) ?? {};
-  const namespaceOf = ({ object }: ObjectToJudge): string => stringAt(object, 'metadata', 'namespace') || 'default';
 
   const named = candidates
     .filter(({ object }) => object['kind'] === kind && stringAt(object, 'metadata', 'name') === name)
-    .filter((candidate) => namespaceOf(candidate) === namespaceOf(rollout));
+    .filter((candidate) => namespaceOf(candidate.object) === namespaceOf(rollout.object));
   return named.toSorted((first, second) => nearness(first, rollout) - nearness(second, rollout)).at(-1);
+}
+
+function namespaceOf(object: JsonObject): string {
+  return stringAt(object, 'metadata', 'namespace') || 'default';
 }
 
 /** Counts the leading parts that the paths of two objects share. An object without a file has none. */
@@ -55,4 +58,39 @@ export function withReferencedTemplate(rollout: JsonObject, referenced: JsonObje
   const template = objectAt(referenced, ...(findTemplateKind(stringAt(referenced, 'kind'))?.templatePath ?? [])) ?? {};
   const selector = objectAt(rollout, 'spec', 'selector') ?? objectAt(referenced, 'spec', 'selector') ?? {};
   return editAt(rollout, ['spec'], (spec) => ({ ...spec, template, selector }));
+}
+
+/** A Rollout, by its name, and the object whose template it takes. */
+export interface WorkloadReference {
+  readonly rollout: string;
+  readonly namespace: string;
+  readonly kind: string;
+  readonly name: string;
+}
+
+/** Returns the reference of a Rollout, or `undefined` for any other object. */
+export function referenceOf(object: JsonObject): WorkloadReference | undefined {
+  const target = workloadRefOf(object);
+  return target && { rollout: stringAt(object, 'metadata', 'name'), namespace: namespaceOf(object), ...target };
+}
+
+/** Adds to each denial of a workload without replicas that a Rollout uses its template. */
+export function explainingReference(
+  result: Judged,
+  workload: JsonObject,
+  references: readonly WorkloadReference[],
+): Judged {
+  if (Number(valueAt(workload, 'spec', 'replicas') ?? 1) !== 0) return result;
+
+  const [kind, name] = [stringAt(workload, 'kind'), stringAt(workload, 'metadata', 'name')];
+  const reference = references.find(
+    (other) => other.kind === kind && other.name === name && other.namespace === namespaceOf(workload),
+  );
+  if (!reference) return result;
+
+  const explanation = `this ${kind} has no replicas, but the Rollout ${reference.rollout} takes its template by workloadRef: an exception must name both`;
+  const findings = result.findings.map((finding) =>
+    finding.action === 'Deny' ? { ...finding, message: `${finding.message} (${explanation})` } : finding,
+  );
+  return { ...result, findings };
 }

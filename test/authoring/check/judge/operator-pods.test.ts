@@ -420,3 +420,84 @@ describe('a Rollout with workloadRef', () => {
     expect(out).toMatch(/kind: Deployment\W+name: base[\s\S]*kind: Rollout\W+name: cart/);
   });
 });
+
+describe('a rule for Deployments', () => {
+  const forResources = (...resourceRules) =>
+    policy('replicas', 'object.spec.replicas >= 2', { matchConstraints: { resourceRules } });
+  const DEPLOYMENTS = rule('deployments', ['apps']);
+  const rollout = (replicas) => custom('argoproj.io/v1alpha1', 'Rollout', 'cart', { replicas, template: template() });
+  const cloneSet = custom('apps.kruise.io/v1beta1', 'CloneSet', 'cart', { template: template() });
+
+  it.each([
+    ['a Rollout that would break it', rollout(1), [DEPLOYMENTS], true],
+    ['a CloneSet with the default of one replica', cloneSet, [DEPLOYMENTS], true],
+    ['a Rollout that would comply', rollout(2), [DEPLOYMENTS], false],
+  ])('gives a note for %s, and never fails the check', async (_, workload, rules, isNoted) => {
+    const { code, rows } = await check([workload], { rules: forResources(...rules) });
+
+    const notes = [expect.stringMatching(`^replicas does not judge a ${workload.kind}. `)];
+    expect([code, rows[0].result, rows[0].notes]).toEqual([0, 'allowed', isNoted ? notes : undefined]);
+  });
+
+  it.each([
+    ['Rollouts', rule('rollouts', ['argoproj.io'], ['CREATE'], ['*'])],
+    ['ReplicaSets', rule('replicasets', ['apps'])],
+  ])('gives no note if the policy judges %s too', async (_, further) => {
+    const { code, rows } = await check([rollout(1)], { rules: forResources(DEPLOYMENTS, further) });
+
+    expect([code, rows[0].notes]).toEqual([1, undefined]);
+  });
+});
+
+it.each([
+  [0, 'lab', true],
+  [1, 'lab', false],
+  [0, 'shop', false],
+])(
+  'a denied Deployment with %d replicas in %s names the Rollout that uses it: %s',
+  async (replicas, namespace, says) => {
+    const deployment = custom('apps/v1', 'Deployment', 'base', { replicas, template: template() });
+    const workloadRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'base' };
+    const { rows } = await check([
+      { ...deployment, metadata: { name: 'base', namespace } },
+      custom('argoproj.io/v1alpha1', 'Rollout', 'cart', { workloadRef }),
+    ]);
+
+    const [{ result, findings }] = rows;
+    expect([result, findings[0].message.includes('Rollout cart takes its template by workloadRef')]).toEqual([
+      'denied',
+      says,
+    ]);
+  },
+);
+
+describe.each([
+  ['ClusterExternalSecret', 'ExternalSecret', 'externalSecretSpec'],
+  ['ClusterPushSecret', 'PushSecret', 'pushSecretSpec'],
+])('the copies of a %s', (kind, copyKind, field) => {
+  const resourceRules = [rule(`${copyKind.toLowerCase()}s`, ['external-secrets.io'], ['CREATE'], ['*'])];
+  const rules = policy('keys', 'object.spec.key == request.namespace', { matchConstraints: { resourceRules } });
+  const NAME = 'kubernetes.io/metadata.name';
+  const rowFor = async (spec) => {
+    const original = { apiVersion: 'external-secrets.io/v1', kind, metadata: { name: 'db' } };
+    const { code, rows } = await check([{ ...original, spec: { ...spec, [field]: { key: 'shop' } } }], { rules });
+    return { code, ...rows[0] };
+  };
+
+  it.each([
+    [{ namespaces: ['shop'] }, []],
+    [{ namespaces: ['shop', 'lab'] }, [`spec.${field}`]],
+    [{ namespaceSelector: { matchLabels: { [NAME]: 'lab' } } }, [`spec.${field}`]],
+    [{ namespaceSelectors: [{ matchExpressions: [{ key: NAME, operator: 'In', values: ['shop'] }] }] }, []],
+  ])('are predicted for %j', async (spec, paths) => {
+    const row = await rowFor(spec);
+
+    expect([row.code, deniedPaths(row), row.notes]).toEqual([0, paths, undefined]);
+  });
+
+  it.each([{}, { matchLabels: { team: 'a' } }])('are noted as not checked for the selector %j', async (selector) => {
+    expect((await rowFor({ namespaceSelectors: [selector] })).notes).toEqual([
+      expect.stringContaining(`its ${copyKind}s were not checked`),
+    ]);
+  });
+});
