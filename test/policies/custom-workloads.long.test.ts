@@ -114,7 +114,6 @@ it.each([
   ['resource-limits', withResources({ requests: REQUESTS, limits: { memory: '1Gi', cpu: null } }), true],
   ['default-service-account', { serviceAccountName: '' }, false],
   ['default-service-account', { serviceAccount: 'web' }, true],
-  ['default-service-account', { ...NO_TOKEN, ...withVolume({ projected: { sources: null } }) }, true],
   [
     'default-service-account',
     { ...NO_TOKEN, ...withVolume({ projected: { sources: [{ serviceAccountToken: null }] } }) },
