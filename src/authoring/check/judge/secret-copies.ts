@@ -7,7 +7,7 @@ import { apiGroupOf, NAMESPACE_NAME } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringAt, stringsAt } from '#engine/values';
 import { type JudgeContext, quiet } from './context.ts';
 import { evaluateRequest, type RequestAnswer } from './evaluate-request.ts';
-import { asPrediction, NO_OPERATOR_PODS, type OperatorPods } from './operator-pods.ts';
+import { asPrediction, type OperatorPods } from './operator-pods.ts';
 
 const GROUP = 'external-secrets.io';
 /** The controller's service account in a default installation. */
@@ -54,11 +54,15 @@ export async function predictSecretCopies(
     answers.push(await evaluateRequest(request, origin, copyContext));
   }
 
-  const predicted =
-    answers.length > 0 ? asPrediction(answers, { path: `spec.${prefix}Spec` }, copyContext, kind) : NO_OPERATOR_PODS;
-  if (!selected.includes(undefined)) return predicted;
-  const note = `its ${kind}s were not checked in the namespaces that it selects by labels, where they can be denied`;
-  return { ...predicted, notes: [...predicted.notes, note] };
+  const predicted = asPrediction(answers, { path: `spec.${prefix}Spec` }, copyContext, kind);
+  const notes = [...predicted.notes];
+  if (predicted.findings.length > 0)
+    notes.push(`it creates ${kind}s, and their denials show only in its status: applying it succeeds`);
+  if (selected.includes(undefined))
+    notes.push(`its ${kind}s were not checked in the namespaces that it selects by labels, where they can be denied`);
+
+  // Each copy has a namespace of its own, so none is assumed for the original.
+  return { ...predicted, notes, answers: answers.map((answer) => ({ ...answer, dependsOnNamespace: false })) };
 }
 
 /** Returns the namespaces of a selector that tests nothing but their names, and otherwise `undefined`. */

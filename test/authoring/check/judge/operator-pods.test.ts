@@ -492,7 +492,8 @@ describe.each([
   ])('are predicted for %j', async (spec, paths) => {
     const row = await rowFor(spec);
 
-    expect([row.code, deniedPaths(row), row.notes]).toEqual([0, paths, undefined]);
+    expect([row.code, deniedPaths(row), row.assumedNamespace]).toEqual([0, paths, undefined]);
+    expect(row.notes ?? []).toEqual(paths.map(() => expect.stringContaining('only in its status')));
   });
 
   it.each([{}, { matchLabels: { team: 'a' } }])('are noted as not checked for the selector %j', async (selector) => {
