@@ -2,7 +2,8 @@
  * Handles the calls that can panic in the API server.
  *
  * k8s: the cost tracker panics when `distinct` or `sort` gets an error, or a value that is not a list. Unlike an error,
- * a panic ends the whole expression: `a.distinct() == b || true` fails without `a`.
+ * a panic ends the whole expression: `a.distinct() == b || true` fails without `a`. cel-go also panics if the key of a
+ * map is a value that Go cannot hash, as in `dyn(bytes(a)) in {'b': c}`.
  *
  * The translation assumes that `||`, `&&`, `exists` and `all` can absorb an error. So translate.ts asks `mayPanic` at
  * each of them, and adds `unlessPanicked` where that assumption can be wrong.
@@ -21,9 +22,6 @@ import { type Node, unknown } from '../tree/node.ts';
  * - No other function panics when an argument is an error. panics.test.ts tries each function of the language.
  *
  * It can also match inside a string literal. That only makes the filter call the function without need.
- *
- * One panic is no call, and is not covered: bytes as the key of a map literal, as in `dyn(bytes(a)) in {'b': c}`. That
- * fails for every value, so no working policy has it.
  */
 const PANICKING = /\.(?:distinct\(|sort\(|sortBy\(|flatten\([^)])/;
 
@@ -37,10 +35,36 @@ export function mayPanic({ place, text, args }: Node): boolean {
   return PANICKING.test(text) && (place !== undefined || args.some(mayPanic));
 }
 
+/** Matches the literals and calls that give bytes, a semantic version or a named format. */
+const UNHASHABLE = /\b(?:b['"]|bytes\(|semver\(|format\.\w+\()/;
+
+/** Whether an expression can make a value that Go cannot hash. Variables and loops can carry it to any key. */
+export function makesUnhashable({ text }: Node): boolean {
+  return UNHASHABLE.test(text);
+}
+
+/** Like `mayPanic`, for a policy that `makesUnhashable`. */
+export function mayPanicOnKey(part: Node): boolean {
+  return mayPanic(part) || hasUncertainKey(part);
+}
+
+function hasUncertainKey(part: Node): boolean {
+  return keysOf(part).some((key) => key.kind !== 'const' || makesUnhashable(key)) || part.args.some(hasUncertainKey);
+}
+
+/** Returns the operands that an operation may hash. An index checks the type of its key first. */
+function keysOf({ kind, name, args }: Node): readonly Node[] {
+  if (kind === 'map') return args.filter((_, index) => index % 2 === 0);
+  return name === '@in' ? args.slice(0, 1) : [];
+}
+
+const ENDS_EXPRESSION =
+  'an error in a call of `distinct`, `sort` or `flatten`, or bytes as the key of a map, would end the whole expression';
+
 /**
  * Builds the guard for an operation that would absorb the error of such a part. `ok` is the condition under which the
  * part succeeds. Elsewhere the result is unknown.
  */
 export function unlessPanicked(ok: Node, { place }: Node): Node {
-  return or(ok, unknown('an error in a call of `distinct`, `sort` or `flatten` would end the whole expression', place));
+  return or(ok, unknown(ENDS_EXPRESSION, place));
 }

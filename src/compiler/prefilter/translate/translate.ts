@@ -34,7 +34,7 @@ import {
   translateConcatenation,
   translateFlatten,
 } from './operators.ts';
-import { mayPanic, unlessPanicked } from './panics.ts';
+import { makesUnhashable, mayPanic, mayPanicOnKey, unlessPanicked } from './panics.ts';
 import { isReusable, type Translations } from './reuse.ts';
 import {
   ALWAYS_FAILS,
@@ -85,6 +85,9 @@ export function translator(
   let steps = 0;
   /** The names that the current expression has read, and the steps that it has taken. reuse.ts needs both. */
   let current = { reads: new Map<string, Translated | undefined>(), steps: 0 };
+  const hasUnhashableVariable = [...variables.values()].some(makesUnhashable);
+  /** The test for a panic in a part of the current expression. */
+  let canPanic: PanicTest = mayPanic;
 
   // Looks up a name. A variable of the policy is translated at its first use.
   const valueFor = (name: string): Translated | undefined => {
@@ -102,11 +105,12 @@ export function translator(
       return same.result;
     }
 
-    const outer = current;
+    const outer = { current, canPanic };
     current = { reads: new Map(), steps: 0 };
+    canPanic = hasUnhashableVariable || makesUnhashable(tree) ? mayPanicOnKey : mayPanic;
     const result = translate(tree, new Map());
     earlier.set(tree, [...(earlier.get(tree) ?? []), { ...current, result }]);
-    current = outer;
+    ({ current, canPanic } = outer);
     return result;
   };
 
@@ -128,6 +132,7 @@ export function translator(
     const inner = (part: Node): Translated => translate(part, scope);
     try {
       if (tree.kind === 'ident') return scope.get(tree.name) ?? readName(tree.name);
+      if (isCall(tree, '_||_') || isCall(tree, '_&&_')) return translateJunction(tree, inner, canPanic);
       return tree.kind === 'loop' ? translateLoop(tree, scope) : translateOperation(tree, inner, evaluator);
     } catch (error) {
       if (!(error instanceof Inexpressible)) throw error;
@@ -150,7 +155,7 @@ export function translator(
       return translate(body, new Map([...scope, ...bound]));
     });
     const result = macro(tree, range, bodies, evaluator.dialect);
-    if (!['exists', 'all'].includes(tree.name) || !mayPanic(arg(tree, 1))) return result;
+    if (!['exists', 'all'].includes(tree.name) || !canPanic(arg(tree, 1))) return result;
 
     // `exists` and `all` absorb the error of an item, but not a panic. `map` fails if any item does.
     const noItemFails = macro({ ...tree, name: 'map' }, range, bodies, evaluator.dialect).ok;
@@ -205,7 +210,9 @@ const fieldName = (name: string): Translated => fieldNames(name, () => sure(symb
 /** Translates an argument of a node, with the variables of the loops around that node. */
 type TranslateArgument = (part: Node) => Translated;
 
-/** Translates any node but a name or a loop. */
+type PanicTest = (part: Node) => boolean;
+
+/** Translates any node but a name, a loop, `||` or `&&`. */
 function translateOperation(tree: Node, inner: TranslateArgument, evaluator: ConstantEvaluator): Translated {
   const { kind, name, args } = tree;
 
@@ -214,7 +221,6 @@ function translateOperation(tree: Node, inner: TranslateArgument, evaluator: Con
   if (kind === 'select') return index(inner(arg(tree)), fieldName(name));
   if (kind === 'has') return hasValue(optionalIndex(inner(arg(tree)), fieldName(name)));
   if (kind === 'list' || kind === 'map') return translateLiteral(tree, inner);
-  if (name === '_||_' || name === '_&&_') return translateJunction(tree, inner);
   if (name === '_?_:_') return translateConditional(tree, inner);
 
   const saysEmpty = args[1]?.kind === 'const' ? SIZE_TESTS[`${name} ${args[1].text}`] : undefined;
@@ -249,14 +255,14 @@ function translateLiteral({ kind, args }: Node, inner: TranslateArgument): Trans
 }
 
 /** Translates `a || b`, and `a && b` as `!(!a || !b)`. Operands after one that always decides are not translated. */
-function translateJunction(tree: Node, inner: TranslateArgument): Translated {
+function translateJunction(tree: Node, inner: TranslateArgument, canPanic: PanicTest): Translated {
   const isOr = tree.name === '_||_';
   const operand = (index: number): SymbolicBool => negatedUnless(inner(arg(tree, index)), isOr);
 
   let result = operand(0);
   for (let next = 1; next < tree.args.length && result.isTrue.value !== true; next++) {
     const both = disjunction(result, operand(next));
-    const canPanicBefore = tree.args.slice(0, next).some(mayPanic);
+    const canPanicBefore = tree.args.slice(0, next).some(canPanic);
     result = canPanicBefore ? asCondition(guarded(unlessPanicked(result.ok, tree), both)) : both;
   }
   return negatedUnless(result, isOr);

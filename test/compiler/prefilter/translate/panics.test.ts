@@ -64,3 +64,30 @@ it.each([
 ])('the spelling does not matter: %j', (expression, expected) => {
   expect(isFound(expression)).toBe(expected);
 });
+
+const NAME = 'object.metadata.name';
+const MAP = `{'root': ${NAME}}`;
+
+it.each([
+  ['`in`', `dyn(bytes(${NAME})) in ${MAP} || ${NAME} != 'x'`],
+  ['`&&`', `!(dyn(bytes(${NAME})) in ${MAP} && ${NAME} == 'x')`],
+  ['a map literal', `size({dyn(bytes(${NAME})): 1}) == 1 || ${NAME} != 'x'`],
+  ['a literal', `dyn(b'a') in ${MAP} || ${NAME} != 'x'`],
+  ['a variable', `variables.key in ${MAP} || ${NAME} != 'x'`, [{ name: 'key', expression: `dyn(bytes(${NAME}))` }]],
+  ['a loop', `[dyn(bytes(${NAME})), dyn('root')].exists(key, key in ${MAP})`],
+  ['a semantic version', `dyn(semver('1.0.0')) in ${MAP} || ${NAME} != 'x'`],
+  ['a named format', `dyn(format.uri()) in ${MAP} || ${NAME} != 'x'`],
+])('a key that cannot be hashed is sent to the function, which denies: %s', (_, expression, variables = []) => {
+  const policies = policy('p', expression, { ...WIDGETS, variables });
+  const { decided, sent } = judgeOf(compile(policies, { kubernetes: '1.36' }), { failClosed: true });
+
+  expect(decided(widget({})).isDenied).toBe(true);
+  expect(sent(widget({}))).toEqual({ calls: ['fail'], errors: [] });
+});
+
+it('a policy with bytes still skips a request whose keys are strings', () => {
+  const expression = `${NAME} in {'a': 1} || size(bytes(${NAME})) > 9`;
+  const { sent } = judgeOf(compile(policy('p', expression, WIDGETS), { kubernetes: '1.36' }), { failClosed: true });
+
+  expect(sent(widget({})).calls).toEqual([]);
+});
