@@ -18,7 +18,7 @@ import { evaluatorIn, unfiltered } from './binding-filter.ts';
 import { type Case, isWildcardRule } from './cases.ts';
 import { buildMatchConditions, type ConditionOptions, type WrittenCondition } from './conditions.ts';
 import { type EntryExceptions, type ExceptionPrecision, exceptionsAt, PRECISIONS } from './exceptions/precision.ts';
-import { isOwnWrite, ownWriteCases } from './own-writes.ts';
+import { ownWritesOf } from './own-writes.ts';
 import { type Shard, SPLITS, type Split, shardsOf, type WholeWebhook } from './shards.ts';
 import {
   closedEffects,
@@ -58,6 +58,8 @@ export interface Room {
   readonly rules: readonly Rule[];
   /** The minor version of the API server, if it is known. */
   readonly kubernetes: string | undefined;
+  /** Whether the webhooks get the requests in postern's namespace, which must then fail open. */
+  readonly sparesOwnNamespace: boolean;
 }
 
 /** The obstacle of a binding whose filter was dropped for room. It completes "it is not filtered, because …". */
@@ -204,15 +206,15 @@ function attemptFilter<M extends EntryMember>(
     .map(({ subject }) => subject.policy);
   const excepted = exceptionsAt(detail.precision, closing, exceptions, evaluator);
 
-  const ownWrites = ownWriteCases(members);
+  const ownWrites = ownWritesOf(members, room.sparesOwnNamespace);
 
   try {
     const wholeClosed = wholeWebhook(members, closedTests(members, excepted.marks), [], room);
-    const wholeOpen = wholeWebhook(members, openTests(members, excepted.marks), ownWrites, room);
+    const wholeOpen = wholeWebhook(members, openTests(members, excepted.marks), ownWrites.cases, room);
 
     const lookUps = members.some(isMutatingMember) ? sharedLookUp(excepted, wholeClosed.tests) : excepted;
     const closedOptions = { evaluator, also: FALSE, lookUp: lookUps.closed };
-    const openOptions = { evaluator, also: isOwnWrite(ownWrites), lookUp: lookUps.open, isTerse: detail.isTerse };
+    const openOptions = { evaluator, also: ownWrites.condition, lookUp: lookUps.open, isTerse: detail.isTerse };
 
     for (const split of splits) {
       const closedShards = shardsOf(wholeClosed, split);
@@ -264,8 +266,8 @@ function expectedBytes(shards: readonly Shard[]): number {
 }
 
 /**
- * Collects what shards.ts needs to split one webhook. `ownWrites` has the cases in which it also sends the API server's
- * own writes.
+ * Collects what shards.ts needs to split one webhook. `ownWrites` has the cases in which it also sends the writes that
+ * no outage may refuse.
  */
 function wholeWebhook(
   members: readonly EntryMember[],

@@ -43,7 +43,7 @@ export {
   splitFilter,
   withoutFilter,
 } from './entry-filter.ts';
-export { IS_API_SERVER } from './own-writes.ts';
+export { sparedCondition } from './own-writes.ts';
 export { singleRules } from './shards.ts';
 export { type BindingSubject, bindingSubject, TOO_MANY_SELECTORS } from './subject.ts';
 export { closedEffects, type EntryMember } from './tests.ts';

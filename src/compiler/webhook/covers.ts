@@ -9,7 +9,7 @@
  */
 
 import { allPolicies, type CompiledPolicies, type Phase } from '#engine/policy';
-import { coversRule, digestOfChecks, mergeRules, policiesOfEntry } from '#engine/webhook';
+import { digestOfChecks, policiesOfEntry } from '#engine/webhook';
 import { needOtherConversions } from './conversions.ts';
 import { boundIn, type PolicyWithBinding } from './entries.ts';
 import { isCoveredBySelectors } from './label-sets.ts';
@@ -19,6 +19,7 @@ import { PHASES, type Routing } from './routing.ts';
 import type { RoutingEntry, Share } from './routing-entry.ts';
 import { mayMatchNamespaces } from './scopes.ts';
 import { subjectsOf } from './subjects.ts';
+import { comparableJson, includesTerm } from './term-inclusion.ts';
 import type { MatchTerm } from './terms.ts';
 
 /**
@@ -141,36 +142,8 @@ function reachAllRequests(entries: readonly RoutingEntry[], { terms, checks }: P
  * groups sends an Event of `events.k8s.io`, but does not convert it for a policy of core Events.
  */
 function sendsWithSameConversion(entry: RoutingEntry, term: MatchTerm, { customResources }: CompiledPolicies): boolean {
-  return sends(entry, term) && !entry.terms.some(({ rule }) => needOtherConversions(rule, term.rule, customResources));
-}
-
-/**
- * Whether an entry sends all requests of a term: its own terms that require no more than this one must together cover
- * the rule.
- */
-function sends({ terms }: RoutingEntry, { rule, namespaces, objects, conditions }: MatchTerm): boolean {
-  const expressions = (list: MatchTerm['conditions']): readonly string[] => list.map(({ expression }) => expression);
-  const wider = terms.filter(
-    (term) =>
-      // Under `*` the API server does not convert the object to the version that the policy names.
-      comparableJson(term.rule.apiVersions) === comparableJson(rule.apiVersions) &&
-      isSubset(term.namespaces, namespaces) &&
-      isSubset(term.objects, objects) &&
-      isSubset(expressions(term.conditions), expressions(conditions)),
+  return (
+    includesTerm(entry.terms, term) &&
+    !entry.terms.some(({ rule }) => needOtherConversions(rule, term.rule, customResources))
   );
-  const rules = wider.map((term) => term.rule);
-  return [...rules, ...mergeRules(rules)].some((candidate) => coversRule(candidate, rule));
-}
-
-/** Whether each item of `some` is in `all`, compared as JSON. */
-function isSubset(some: readonly unknown[], all: readonly unknown[]): boolean {
-  return some.every((item) => all.some((other) => comparableJson(item) === comparableJson(other)));
-}
-
-/**
- * Returns a text that is equal for equal values, without sorting their keys. INVARIANT: one generator makes both sides,
- * and routings are stored with the order of their fields.
- */
-function comparableJson(value: unknown): string {
-  return JSON.stringify(value);
 }

@@ -44,6 +44,20 @@ export function filterOf(terms: readonly MatchTerm[]): WebhookFilter {
   });
 }
 
+/**
+ * Writes the condition that a request meets one of these terms. Unlike those of `filterOf`, it relies on no rule or
+ * selector of its webhook.
+ */
+export function meetsAnyText(terms: readonly MatchTerm[]): string {
+  const all = terms.map((term) => conditionalRuleOf(term, { namespaces: [], object: [] }));
+  const alternatives = groupsOf(all, ({ conditions }) => JSON.stringify(conditions)).map((group) => {
+    const rules = mergeRules(group.map(({ rule }) => rule));
+    const matchesRule = anyOfText(rules.map((rule) => ruleText(rule, false)));
+    return allOf([matchesRule, ...group[0].conditions.map(({ expression }) => expression)]);
+  });
+  return anyOfText(alternatives);
+}
+
 /** The requirements on namespaces that all terms have, and one object selector that all of them have. */
 function sharedSelectors(terms: readonly MatchTerm[]): Selectors {
   const { namespaces = [], objects = [] } = terms[0] ?? {};

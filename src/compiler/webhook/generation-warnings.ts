@@ -97,7 +97,7 @@ export const PREFILTER_SINCE = 30;
 export function tooOldForPrefilter(kubernetes: string): readonly Diagnostic[] {
   return warning(
     'no-prefilter',
-    `Kubernetes ${kubernetes} runs unfiltered: every matching request calls the function, and \`failClosed\` decides in an outage`,
+    `Kubernetes ${kubernetes} runs unfiltered: every matching request calls the function, so an outage cannot tell compliant requests from violators`,
     `a prefilter needs 1.${PREFILTER_SINCE}; for \`sync --out\`, set \`kubernetes\` of the cluster in postern.yaml`,
   );
 }

@@ -10,7 +10,7 @@
  *   1. terms.ts: the requests that each binding matches.
  *   2. layout.ts, entries.ts and order/: which bindings share an entry, and the order of mutating entries.
  *   3. plain-entry.ts and filter.ts: one webhook for each entry.
- *   4. prefilter.ts, room.ts and parts.ts: the filtered webhooks that replace it.
+ *   4. prefilter.ts, room.ts and parts.ts, or else unfiltered-parts.ts: the webhooks that replace it.
  *   5. generate.ts: the Kubernetes objects, with the address.
  *
  * covers.ts and outage.ts compare a stored routing with the policies of a later time. explain.ts says which webhooks
@@ -39,7 +39,15 @@ export { type MissedResource, missedByRules } from './missed-rules.ts';
 export { footprintOf, pathsOverlap } from './order/footprint.ts';
 export { inversionsIn, lateNamespaceSelectorsIn } from './order/inversions.ts';
 export { inWebhookOrder } from './order/webhook-order.ts';
-export { type DenyCount, denyBindingsIn, type Outage, outageInPhase, outageOf, WIDENED } from './outage.ts';
+export {
+  type DenyCount,
+  denyBindingsIn,
+  type Outage,
+  outageInPhase,
+  outageOf,
+  UNFILTERED_EFFECT,
+  WIDENED,
+} from './outage.ts';
 export { keptConditions, part } from './parts.ts';
 export { type PatchDependency, patchDependencies } from './patch-dependencies.ts';
 export { PROBE_WEBHOOK, type ProbeKind, probeObject, probeWebhook } from './probe-entry.ts';
@@ -55,5 +63,5 @@ export {
   SYSTEM_NAMESPACES,
 } from './routing.ts';
 export { type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
-export { filterIn, subjectsOf } from './subjects.ts';
+export { closingView, filterIn, subjectsOf } from './subjects.ts';
 export { REQUEST_SECONDS, timeoutWarnings } from './timeouts.ts';

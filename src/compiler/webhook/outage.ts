@@ -16,6 +16,8 @@ import { exceptionDigests } from './prefilter.ts';
 import { reachesWebhooks } from './reaches-webhooks.ts';
 import type { Exactness, RoutingEntry } from './routing-entry.ts';
 import { failModeOf, isEnforcing, subjectsOf } from './subjects.ts';
+import { includesTerm } from './term-inclusion.ts';
+import { bindingTerms, type MatchTerm } from './terms.ts';
 
 interface OutageRouting {
   readonly entries: readonly RoutingEntry[];
@@ -25,7 +27,7 @@ interface OutageRouting {
 /**
  * The names of the bindings that deny or patch, by what an outage does to their requests.
  *
- * Warnings and audit annotations are always lost, and the API server's own writes pass. An object that complies only
+ * Warnings and audit annotations are always lost. The API server's own writes pass, as does postern's namespace. An object that complies only
  * through a patch of postern counts as a violator.
  */
 export interface Outage {
@@ -82,13 +84,11 @@ export function outageOf(
   for (const entry of entries) {
     const subjects = subjectsOf(entry, compiled, excluded);
     const enforcing = subjects.filter(({ binding }) => isEnforcing(binding));
-    // A prefilter with `exact` sends no warnings or audits to its closed webhook. Any other closed webhook can also
-    // refuse requests for a binding that only warns.
-    for (const subject of entry.prefilter?.exact ? enforcing : subjects) {
-      const effect = outageEffect(entry, subject, native);
+    for (const subject of [...enforcing, ...closedByThemselves(entry, subjects, excluded)]) {
+      const effect = outageEffect(entry, subject, native, excluded);
       if (effect) lists[effect].push(subject.binding.name);
     }
-    outdated.push(outdatedIn(entry, enforcing, compiled));
+    outdated.push(outdatedIn(entry, enforcing, compiled, excluded));
   }
 
   // Merge the findings of all entries. A name can occur in several.
@@ -111,6 +111,25 @@ export function outageOf(
   };
 }
 
+/**
+ * Lists the bindings that only warn or audit, and whose requests go to a closed webhook although no other binding needs
+ * that. It happens if the webhooks were made for other policies. A prefilter with `exact` sends no such request.
+ */
+function closedByThemselves(
+  entry: RoutingEntry,
+  subjects: readonly BindingSubject[],
+  excluded: readonly string[],
+): readonly BindingSubject[] {
+  if (entry.prefilter?.exact) return [];
+
+  const termsOf = ({ policy, binding }: BindingSubject): readonly MatchTerm[] =>
+    bindingTerms(policy, binding, excluded);
+  const enforced = subjects.filter(({ binding }) => isEnforcing(binding)).flatMap(termsOf);
+  return subjects.filter(
+    (subject) => !isEnforcing(subject.binding) && !termsOf(subject).every((term) => includesTerm(enforced, term)),
+  );
+}
+
 type OutageEffect = 'refusesViolators' | 'refusesAll' | 'skips';
 
 /** Chooses the list of `Outage` for a binding. There is none if nothing calls it, or if it fails open and only warns. */
@@ -118,11 +137,12 @@ function outageEffect(
   entry: RoutingEntry,
   subject: BindingSubject,
   native: readonly string[],
+  excluded: readonly string[],
 ): OutageEffect | undefined {
   const isNative = entry.phase === 'validate' && native.includes(subject.policy.name);
   if (!isCalled(subject)) return isNative && isEnforcing(subject.binding) ? 'refusesViolators' : undefined;
 
-  if (isClosed(entry, subject)) return isExact(entry, subject) ? 'refusesViolators' : 'refusesAll';
+  if (isClosed(entry, subject, excluded)) return isExact(entry, subject) ? 'refusesViolators' : 'refusesAll';
   if (!isEnforcing(subject.binding)) return undefined;
   return isNative ? 'refusesViolators' : 'skips';
 }
@@ -162,7 +182,7 @@ export function denyBindingsIn(
     const opensForAll =
       entry.prefilter?.exact?.widened === 'policies' &&
       activeExceptions.some((exception) => namesPolicy(exception, subject.policy));
-    return native.includes(subject.policy.name) || (isClosed(entry, subject) && !opensForAll);
+    return native.includes(subject.policy.name) || (isClosed(entry, subject, routing.excluded) && !opensForAll);
   };
 
   const results = routing.entries
@@ -185,8 +205,14 @@ function widestLevel(entries: readonly RoutingEntry[]): Exactness['widened'] {
 }
 
 /** Whether the routing, as it is, sends the binding's requests to a webhook that fails closed. */
-function isClosed({ prefilter, webhook }: RoutingEntry, { digest }: BindingSubject): boolean {
-  return prefilter ? prefilter.closing.includes(digest) : webhook.failurePolicy === 'Fail';
+function isClosed(
+  { prefilter, webhook, closedTerms }: RoutingEntry,
+  { digest, policy, binding }: BindingSubject,
+  excluded: readonly string[],
+): boolean {
+  if (prefilter) return prefilter.closing.includes(digest);
+  if (!closedTerms) return webhook.failurePolicy === 'Fail';
+  return bindingTerms(policy, binding, excluded).every((term) => includesTerm(closedTerms, term));
 }
 
 /** Whether the next sync sends the binding's requests to the webhook that fails closed. */
@@ -213,13 +239,18 @@ function outdatedIn(
   entry: RoutingEntry,
   enforcing: readonly BindingSubject[],
   compiled: CompiledPolicies,
+  excluded: readonly string[],
 ): OutdatedPrefilter {
   const exact = entry.prefilter?.exact;
-  if (!exact) return { stillRefused: [], notYetRefused: [], newExceptions: [], endedExceptions: [] };
+  const isOpen = (member: BindingSubject): boolean => !isClosed(entry, member, excluded);
+  if (!exact) {
+    const notYetRefused = entry.closedTerms ? enforcing.filter(isOpen).map(({ binding }) => binding.name) : [];
+    return { stillRefused: [], notYetRefused, newExceptions: [], endedExceptions: [] };
+  }
 
   // A policy that has changed to `failurePolicy: Ignore` keeps its filter. But that filter is also true where the
   // policy has an error, which no longer denies.
-  const stillClosed = enforcing.filter((member) => isClosed(entry, member) && member.policy.failurePolicy !== 'Ignore');
+  const stillClosed = enforcing.filter((member) => !isOpen(member) && member.policy.failurePolicy !== 'Ignore');
 
   // An exception's digest names those of its policies that failed closed at the last sync, even if they have changed
   // since.
@@ -238,7 +269,7 @@ function outdatedIn(
   return {
     stillRefused,
     notYetRefused: enforcing
-      .filter((member) => shouldClose(entry, member) && !isClosed(entry, member))
+      .filter((member) => shouldClose(entry, member) && isOpen(member))
       .map(({ binding }) => binding.name),
     newExceptions: [...currentExceptions.keys()].filter((digest) => !installedExceptions.has(digest)).map(nameOf),
     endedExceptions: exact.exceptions.filter((digest) => !currentExceptions.has(digest)).map(nameOf),
@@ -291,7 +322,9 @@ export function unfilteredWarnings(
   }));
 }
 
-const UNFILTERED_EFFECT = 'compliant requests can call the function too, and `failClosed` decides in an outage';
+/** What it means that a binding is not filtered. */
+export const UNFILTERED_EFFECT =
+  'a request that needs this part of the policy calls the function, even if it complies, and an outage refuses that request if it fails closed';
 
 /** Writes the help for `TOO_MANY_SELECTORS`. */
 function selectorLimitText(entries: readonly RoutingEntry[]): string {

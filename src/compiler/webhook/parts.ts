@@ -5,20 +5,31 @@
  * and *open* ones (`Ignore`) for all else that needs the function. Each of the two can be split by resource into
  * *shards*. prefilter.ts supplies their conditions, and this file adds the names and the fixed conditions.
  */
-import { IS_API_SERVER, type ShardFilter } from '#compiler/prefilter';
+import { type ShardFilter, sparedCondition } from '#compiler/prefilter';
 import type { MatchCondition } from '#engine/kubernetes';
-import { NOT_EXCLUDED } from '#engine/webhook';
+import { isExcluded, NOT_EXCLUDED, OWN_NAMESPACE } from '#engine/webhook';
 import type { EntryShard, RoutingEntry } from './routing-entry.ts';
 
 /** How the names of a prefilter's match conditions begin. */
 export const PREFILTER = 'postern/prefilter';
 
-/**
- * The conditions that a request does, or does not, come from the API server itself. No outage may refuse its own
- * writes, or an upgraded one could not start.
- */
-const BY_API_SERVER: MatchCondition = { name: 'postern/by-the-api-server', expression: IS_API_SERVER.text };
-const BY_OTHERS: MatchCondition = { name: 'postern/not-by-the-api-server', expression: `!(${IS_API_SERVER.text})` };
+/** The name of the condition that lets the open twin of an unfiltered webhook get what no outage may refuse. */
+export const SPARED = 'postern/never-refused';
+
+/** How the name of that twin begins in a cluster without match conditions. */
+export const OWN_NAMESPACE_PREFIX = 'own-namespace.';
+
+/** Whether the requests in postern's namespace reach the webhooks, and so must be kept from the closed ones. */
+export function sparesOwnNamespace(excluded: readonly string[]): boolean {
+  return !isExcluded(excluded, OWN_NAMESPACE);
+}
+
+/** Builds the condition of each closed webhook that leaves out what no outage may refuse (`sparedCondition`). */
+export function refusableCondition(excluded: readonly string[]): MatchCondition {
+  const isSpared = sparesOwnNamespace(excluded);
+  const name = isSpared ? 'postern/not-by-the-api-server-or-in-postern' : 'postern/not-by-the-api-server';
+  return { name, expression: `!(${sparedCondition(isSpared).text})` };
+}
 
 /**
  * The prefixes of a closed webhook's name. In an outage the name is all that kubectl shows of the cause:
@@ -49,13 +60,15 @@ export function filteredParts(
   entry: RoutingEntry,
   { closed, open }: Conditions,
   isExact: boolean,
+  excluded: readonly string[],
 ): readonly EntryShard[] {
   const { name } = entry.webhook;
   const validatingPrefix = isExact ? CLOSED_NAMES.violates : CLOSED_NAMES.mayViolate;
   const prefix = entry.phase === 'mutate' ? CLOSED_NAMES.mutate : validatingPrefix;
 
+  const closedConditions = [...keptConditions(entry), refusableCondition(excluded)];
   const parts = [
-    ...shardParts({ name: `${prefix}.${name}`, failurePolicy: 'Fail' }, [...keptConditions(entry), BY_OTHERS], closed),
+    ...shardParts({ name: `${prefix}.${name}`, failurePolicy: 'Fail' }, closedConditions, closed),
     ...shardParts({ name, failurePolicy: 'Ignore' }, keptConditions(entry), open),
   ];
   // Mutating webhooks run in their order, and the open one must see the object before the closed one changes it.
@@ -117,21 +130,10 @@ export function keptConditions({ webhook, checks }: RoutingEntry): readonly Matc
   return webhook.matchConditions?.filter(isKept) ?? [];
 }
 
-/** Whether a webhook is the twin that `sparingApiServer` makes. */
-export function isForApiServer({ matchConditions = [] }: Pick<RoutingEntry['webhook'], 'matchConditions'>): boolean {
-  return matchConditions.some(({ name }) => name === BY_API_SERVER.name);
-}
-
-/**
- * Splits an entry that fails closed and has no prefilter in two. The twin, named `open.<name>`, gets the API server's
- * own writes and fails open. Any other entry stays as it is.
- */
-export function sparingApiServer(entry: RoutingEntry): RoutingEntry {
-  const { name, failurePolicy, matchConditions = [] } = entry.webhook;
-  if (entry.parts || failurePolicy !== 'Fail') return entry;
-  const parts: readonly EntryShard[] = [
-    { name, failurePolicy, matchConditions: [...matchConditions, BY_OTHERS] },
-    { name: `open.${name}`, failurePolicy: 'Ignore', matchConditions: [...matchConditions, BY_API_SERVER] },
-  ];
-  return { ...entry, parts };
+/** Whether an unfiltered webhook gets only the requests that no outage may refuse. */
+export function isForSpared({
+  name,
+  matchConditions = [],
+}: Pick<RoutingEntry['webhook'], 'name' | 'matchConditions'>): boolean {
+  return name.startsWith(OWN_NAMESPACE_PREFIX) || matchConditions.some((condition) => condition.name === SPARED);
 }

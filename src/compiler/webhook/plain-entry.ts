@@ -50,7 +50,7 @@ export const LONGEST_ENTRY_NAME = 150;
 const MOST_CONDITION_TEXT = 8_000;
 
 /**
- * The API allows 64 conditions in a webhook, and `sparingApiServer` may add one. Further ones are dropped, which only
+ * The API allows 64 conditions in a webhook, and unfiltered-parts.ts may add one. Further ones are dropped, which only
  * gives the entry more requests.
  */
 const MOST_CONDITIONS = 63;
@@ -115,7 +115,10 @@ export function acceptsExpression(kubernetes: string | undefined, expression: st
  * too long or not supported, all but the rules, the shared selectors and `NOT_SYSTEM_TRAFFIC`. The entry then gets more
  * requests, and the function matches them.
  */
-function checkableTerms(all: readonly MatchTerm[], { lacks, kubernetes }: WebhookSettings): readonly MatchTerm[] {
+export function checkableTerms(
+  all: readonly MatchTerm[],
+  { lacks, kubernetes }: WebhookSettings,
+): readonly MatchTerm[] {
   const terms = uniqueTerms(all).map((term) => ({
     ...term,
     conditions: term.conditions.filter(({ expression }) => acceptsExpression(kubernetes, expression)),
@@ -144,7 +147,7 @@ function uniqueTerms(terms: readonly MatchTerm[]): readonly MatchTerm[] {
  * Builds the fields of a webhook that decide which requests it gets, from its terms, its checks and the exclusions.
  * `carriedCount` is the number of access checks that generate.ts will add as further conditions.
  */
-function selectionOf(
+export function selectionOf(
   { checks, bound }: EntryPlan,
   terms: readonly MatchTerm[],
   carriedCount: number,

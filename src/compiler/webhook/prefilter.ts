@@ -57,11 +57,14 @@ export function withPrefilters(entries: readonly RoutingEntry[], input: Prefilte
     const prefilter = recordOf(filter, exceptions);
     const isExact = prefilter.closing.every((digest) => !(digest in prefilter.unfiltered));
     const pair = webhookPair(entry, filter, input.main);
-    const parts = filteredParts(entry, filter, isExact).map((part) => ({ ...part, ...(pair && { pair }) }));
+    const parts = filteredParts(entry, filter, isExact, input.excluded).map((part) => ({
+      ...part,
+      ...(pair && { pair }),
+    }));
 
     const late = lateFilters.get(entry);
     const lateParts = late
-      ? filteredParts(entry, late, false).map((part): EntryShard => ({ ...part, isLate: true }))
+      ? filteredParts(entry, late, false, input.excluded).map((part): EntryShard => ({ ...part, isLate: true }))
       : [];
     return { ...entry, parts: [...parts, ...lateParts], prefilter };
   });

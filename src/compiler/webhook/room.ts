@@ -19,8 +19,8 @@ import {
 } from '#compiler/prefilter';
 import type { MatchCondition } from '#engine/kubernetes';
 import type { CompiledException } from '#engine/policy';
-import { MOST_CHECKED } from './entries.ts';
-import { keptConditions } from './parts.ts';
+import { type EntrySettings, MOST_CHECKED } from './entries.ts';
+import { keptConditions, sparesOwnNamespace } from './parts.ts';
 import { countWebhookCopies, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 
 /**
@@ -54,7 +54,7 @@ interface WantedFilter {
   readonly exceptions: readonly CompiledException[];
 }
 
-type RoomOptions = Pick<Room, 'kubernetes'> & AddressLimits;
+type RoomOptions = Pick<Room, 'kubernetes'> & Pick<EntrySettings, 'excluded'> & AddressLimits;
 
 interface SharedRoom extends RoomOptions {
   readonly entries: readonly RoutingEntry[];
@@ -213,10 +213,11 @@ function roomFor(entry: RoutingEntry, filters: Filters, room: SharedRoom): Room 
     bytesPerShard: webhookBytes({ ...entry, webhook: { ...fields, matchConditions: keptConditions(entry) } }, room),
     rules: scopedRules(entry.webhook),
     kubernetes: room.kubernetes,
+    sparesOwnNamespace: sparesOwnNamespace(room.excluded),
   };
 }
 
-/** Estimates the size of an entry without a filter: its webhook, and the twin for the API server's own writes. */
+/** Estimates the size of an entry without a filter: its webhook, and the twin that fails open. */
 function unfilteredBytes(entry: RoutingEntry, room: SharedRoom): number {
   return 2 * webhookBytes(entry, room);
 }

@@ -27,6 +27,11 @@ export interface RoutingEntry {
   readonly parts?: readonly EntryShard[];
   readonly prefilter?: Prefilter;
   /**
+   * Set if an entry without a prefilter fails closed for only some of its requests: those that meet one of these terms
+   * (unfiltered-parts.ts).
+   */
+  readonly closedTerms?: readonly MatchTerm[];
+  /**
    * Access checks as CEL. An access check asks whether a user has a right, such as
    * `authorizer.group('').resource('pods').check('delete').allowed()`.
    *
@@ -55,7 +60,9 @@ export interface Share {
  * One of the webhooks among which the requests of an entry are divided. It has no timeout of its own: all webhooks of a
  * routing share one, and timeouts.ts reads only that of the first entry.
  */
-export interface EntryShard extends Required<Pick<Webhook, 'name' | 'matchConditions' | 'failurePolicy'>> {
+export interface EntryShard
+  extends Required<Pick<Webhook, 'name' | 'failurePolicy'>>,
+    Pick<Webhook, 'matchConditions' | 'namespaceSelector' | 'objectSelector'> {
   /** The rules of a shard, which has only some of the entry's resources. */
   readonly rules?: readonly WebhookRule[];
   /** Set if it is in the second mutating configuration, which runs after the webhooks of others. */

@@ -23,17 +23,17 @@ import {
   tooOldForPrefilter,
   unreachable,
 } from './generation-warnings.ts';
-import { type LayoutOptions, layOutEntries } from './layout.ts';
+import { type EntryLayout, type LayoutOptions, layOutEntries } from './layout.ts';
 import { dependenciesIn, misplacedIn } from './order/inversions.ts';
 import { unfilteredWarnings, widenedWarnings } from './outage.ts';
 import { addOwnObjectConditions, warnOfUnsparedObjects } from './own-object-conditions.ts';
-import { sparingApiServer } from './parts.ts';
 import { acceptsExpression } from './plain-entry.ts';
 import { withPrefilters } from './prefilter.ts';
 import { PROVIDER_FACTS, type Provider } from './providers.ts';
 import type { RoutingEntry } from './routing-entry.ts';
 import { stallWarnings } from './stall-warning.ts';
 import { timeoutWarnings } from './timeouts.ts';
+import { withUnfilteredParts } from './unfiltered-parts.ts';
 
 export interface Routing extends EntrySettings {
   readonly entries: readonly RoutingEntry[];
@@ -50,8 +50,8 @@ export interface Routing extends EntrySettings {
 
 export interface RoutingOptions {
   /**
-   * Requests that postern does not answer are refused where a policy has `failurePolicy: Fail`. By default they are
-   * admitted.
+   * Requests that postern does not answer are refused if a policy with `failurePolicy: Fail` could deny or patch them.
+   * This and the next two are off if absent: `webhookSettingsOf` in #fleet/project has the defaults of a project.
    */
   readonly failClosed?: boolean | undefined;
   /** The API server calls only for requests that some policy would deny, warn of, audit or patch. */
@@ -125,16 +125,20 @@ export function planRouting(
   const keepsOrder = mutateFirst && sets.every((set) => misplacedIn(unfiltered, set).length === 0);
   const dependencies = mutateFirst ? sets.flatMap((set) => dependenciesIn(unfiltered, set)) : [];
 
-  // Add the prefilters. An entry that fails closed without one gets an open twin for the API server's own writes.
+  // Add the prefilters. An entry that fails closed without one gets an open twin for what no outage may refuse.
   const input = { ...layoutOptions, main, others, dependencies };
   const compilesFilters = layoutOptions.isFiltered && !skipsFilters;
-  const finishEntries = (plain: readonly RoutingEntry[]): readonly RoutingEntry[] => {
+  const finishEntries = ({ entries: plain, plans }: EntryLayout): readonly RoutingEntry[] => {
     const filtered = compilesFilters ? withPrefilters(plain, input) : plain;
-    if (settings.lacks === 'conditions') return filtered;
+    // INVARIANT: a layout has one plan for each entry
+    const divided = filtered.map((entry, index) =>
+      withUnfilteredParts(entry, plans[index] as EntryPlan, main, layoutOptions),
+    );
+    if (settings.lacks === 'conditions') return divided;
 
-    return addOwnObjectConditions(filtered.map(sparingApiServer), options.ownObjects ?? [], layoutOptions);
+    return addOwnObjectConditions(divided, options.ownObjects ?? [], layoutOptions);
   };
-  const entries = options.knownEntries ?? layouts.flatMap((layout) => finishEntries(layout.entries));
+  const entries = options.knownEntries ?? layouts.flatMap(finishEntries);
 
   const routing: Routing = {
     ...settings,

@@ -101,16 +101,26 @@ export function filterIn(
  * if the binding is filtered. Warnings never do. Other denials and patches follow the entry's failure policy.
  *
  * In the result, `actions` is what the binding's actions cause, or a patch. `denial` is an error that denies whatever
- * the actions are, so it can fail closed even for a `Warn` binding.
+ * the actions are. For a `Warn` binding it fails closed only if the filter is exact, and so tells that there is one.
  */
 export function failModeOf(
   { policy, binding }: BindingSubject,
   { webhook }: RoutingEntry,
 ): Pick<EntryMember, 'closes' | 'closesIfFiltered'> {
   const blocking: EntryMember['closes'] = isEnforcing(binding) ? ['actions', 'denial'] : ['denial'];
-  const closes = webhook.failurePolicy === 'Fail' ? blocking : [];
+  const closes = webhook.failurePolicy === 'Fail' && isEnforcing(binding) ? blocking : [];
   const isStrictValidation = 'validations' in policy && policy.failurePolicy !== 'Ignore';
   return { closes, closesIfFiltered: isStrictValidation ? blocking : closes };
+}
+
+/** Keeps only the bindings that can fail closed: those that deny or patch, of policies with `failurePolicy: Fail`. */
+export function closingView(view: CompiledPolicies): CompiledPolicies {
+  const closing = <Policy extends CompiledPolicy>(policies: readonly Policy[]): readonly Policy[] =>
+    policies
+      .filter(({ failurePolicy }) => failurePolicy !== 'Ignore')
+      .map((policy) => ({ ...policy, bindings: policy.bindings.filter(isEnforcing) }))
+      .filter(({ bindings }) => bindings.length > 0);
+  return { ...view, validating: closing(view.validating), mutating: closing(view.mutating) };
 }
 
 /** Whether a binding denies or patches. */

@@ -7,7 +7,7 @@
  */
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CallChain, heaviestChains, type PossibleCall } from './call-chains.ts';
-import { isForApiServer } from './parts.ts';
+import { isForSpared } from './parts.ts';
 import { type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 import { mayMatchNamespaces } from './scopes.ts';
 
@@ -54,7 +54,7 @@ export function timeoutWarnings(routing: TimedRouting): readonly Diagnostic[] {
 function waitsIn(entries: readonly RoutingEntry[]): readonly Wait[] {
   return entries.flatMap((entry, index) =>
     webhooksOf(entry)
-      .filter((webhook) => !isForApiServer(webhook))
+      .filter((webhook) => !isForSpared(webhook))
       .map((webhook) => {
         const isMutating = entry.phase === 'mutate';
         return {

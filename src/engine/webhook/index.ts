@@ -25,7 +25,7 @@ export {
 export { isExcluded, NOT_EXCLUDED, outsideOfNames, outsideOfPatterns } from './excluded.ts';
 export { hashOf } from './hash.ts';
 export { hasRange } from './name-range.ts';
-export { API_SERVER, decisionsOfCall, fingerprintOf, type Pair } from './pair.ts';
+export { API_SERVER, decisionsOfCall, fingerprintOf, OWN_NAMESPACE, type Pair } from './pair.ts';
 export { carriedChecksOf, type Lacking } from './policy-access.ts';
 export { requirementsOf } from './requirements.ts';
 export { commonRule, coversRule, EVENT_GROUPS, EVERYTHING, mergeRules, type Rule, restOfRule } from './rules.ts';

@@ -18,6 +18,9 @@ export interface Pair {
 /** The user as which an API server writes its own roles, namespaces and leases (k8s: apiserver/pkg/authentication/user). */
 export const API_SERVER = 'system:apiserver';
 
+/** The namespace of everything that postern runs in a cluster. */
+export const OWN_NAMESPACE = 'postern';
+
 /** A hash of all that decides which requests the bindings of an entry deny. Messages and the dates of exceptions are not in it. */
 export function fingerprintOf({ validating, params, activeExceptions = [] }: CompiledPolicies): string {
   const paramsOfKind = memo<string>(validating.length);
@@ -65,13 +68,20 @@ function textsOf(policy: CompiledPolicies['validating'][number]): PolicyTexts {
   return { rules: (rules as Json[]).map(goJson).join(), bindings: goJson(bindings as Json) };
 }
 
+interface Call {
+  readonly failsOpen: boolean;
+  readonly username: string | undefined;
+  readonly namespace?: string | undefined;
+}
+
 /** The decisions that this call counts. Those of a binding that denies belong to the closed webhook, if it has that binding. */
 export function decisionsOfCall(
   decisions: readonly Decision[],
   { open }: Pair,
-  { failsOpen, username }: { readonly failsOpen: boolean; readonly username: string | undefined },
+  { failsOpen, username, namespace }: Call,
 ): readonly Decision[] {
-  if (username === API_SERVER) return decisions;
+  // The closed webhook leaves these requests out.
+  if (username === API_SERVER || namespace === OWN_NAMESPACE) return decisions;
   const denying = decisions.filter(({ action, ignored }) => action === 'Deny' || (action === 'Error' && !ignored));
   const closed = new Set(denying.flatMap(({ binding }) => (binding && !open.includes(hashOf(binding)) ? binding : [])));
   // The error of a whole policy has no binding, and both calls count it.

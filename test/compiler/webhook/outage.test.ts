@@ -28,7 +28,7 @@ const routingOf = (manifests, options) => planRouting([viewFrom(manifests)], opt
 const NOTHING = { refusesViolators: [], refusesAll: [], skips: [] };
 
 it.each([
-  ['a denial by default', policy('a'), {}, 'skips'],
+  ['a denial that fails open', policy('a'), {}, 'skips'],
   ['a denial that fails closed', policy('a'), CLOSED, 'refusesAll'],
   ['a filtered denial', policy('a'), FILTERED, 'refusesViolators'],
   ['one that ignores errors', IGNORING, FILTERED, 'skips'],
@@ -37,7 +37,7 @@ it.each([
   ['a denial that is also native', policy('a'), {}, 'refusesViolators', ['a']],
   ['a mutation with the name of that', mutation('a'), {}, 'skips', ['a']],
   ['a warning', WARNING, {}, undefined],
-  ['a warning that fails closed', WARNING, CLOSED, 'refusesAll'],
+  ['a warning in a cluster that fails closed', WARNING, CLOSED, undefined],
   ['the same with a filter', WARNING, { ...FILTERED, ...CLOSED }, undefined],
   [
     'a mutation that says when it patches',
@@ -159,8 +159,13 @@ it.each([
 
 it.each([
   ['a filtered binding', [policy('a')], FILTERED, []],
-  ['one with an obstacle', [UNFILTERED, policy('b')], FILTERED, [/^not filtered, because .*param.*: a; .*outage$/]],
-  ['an entry without a filter', [policy('a'), policy('b')], {}, [/no room left: a, b; .*outage$/]],
+  [
+    'one with an obstacle',
+    [UNFILTERED, policy('b')],
+    FILTERED,
+    [/^not filtered, because .*param.*: a; .*an outage refuses/],
+  ],
+  ['an entry without a filter', [policy('a'), policy('b')], {}, [/no room left: a, b; .*an outage refuses/]],
   [
     'too many selectors',
     times(10, (index) => on(`p${index}`, { actions: ['Warn'], namespaces: [is('team', `t${index}`)] })),

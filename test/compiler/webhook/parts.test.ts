@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { filteredParts, isForApiServer, keptConditions, sparingApiServer } from '#compiler/webhook/parts.ts';
+import { filteredParts, keptConditions } from '#compiler/webhook/parts.ts';
 import { NOT_EXCLUDED } from '#engine/webhook';
 import { entry, rule } from './fixtures.ts';
 
@@ -24,14 +24,14 @@ it.each([
   ],
 ])('the webhooks of %s', (_, phase, isExact, expected) => {
   expect(
-    filteredParts(entry({ phase }), BOTH, isExact).map(({ name, failurePolicy }) => `${failurePolicy} ${name}`),
+    filteredParts(entry({ phase }), BOTH, isExact, []).map(({ name, failurePolicy }) => `${failurePolicy} ${name}`),
   ).toEqual(expected);
 });
 
 it('a shard has its own name and rules, and one without conditions has no webhook', () => {
   const open = [shard(['a', 'b'], { name: 'pods', rules: [rule('pods')] }), shard([])];
 
-  expect(filteredParts(entry(), { closed: [], open }, true)).toStrictEqual([
+  expect(filteredParts(entry(), { closed: [], open }, true, [])).toStrictEqual([
     {
       name: `for-pods.${USUAL}`,
       failurePolicy: 'Ignore',
@@ -55,20 +55,4 @@ it('a filter keeps the conditions that the function does not test again', () => 
     NOT_EXCLUDED,
     'access',
   ]);
-});
-
-it("an entry that fails closed gets an open twin for the API server's own writes", () => {
-  const { parts } = sparingApiServer(entry({ webhook: { matchConditions: [{ name: 'a', expression: 'a' }] } }));
-
-  expect(parts.map((part) => [part.name, part.failurePolicy, isForApiServer(part)])).toEqual([
-    [USUAL, 'Fail', false],
-    [`open.${USUAL}`, 'Ignore', true],
-  ]);
-});
-
-it.each([
-  ['fails open', entry({ webhook: { failurePolicy: 'Ignore' } })],
-  ['has a filter', entry({ parts: [] })],
-])('an entry that %s gets no twin', (_, given) => {
-  expect(sparingApiServer(given)).toEqual(given);
 });

@@ -4,7 +4,7 @@ import { failModeOf, filterIn, subjectsOf } from '#compiler/webhook/subjects.ts'
 import { compile, policy } from '../../support/fixtures/manifests.ts';
 import { entry, times, where } from './fixtures.ts';
 
-const LIMITS = { caBundleLength: 0, callsService: false, kubernetes: undefined };
+const LIMITS = { caBundleLength: 0, callsService: false, kubernetes: undefined, excluded: [] };
 const ofSize = (bytes, more) =>
   entry({ webhook: { matchConditions: [{ name: 'a', expression: 'x'.repeat(bytes) }] }, ...more });
 

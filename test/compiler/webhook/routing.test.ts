@@ -26,10 +26,11 @@ it.each([
 it.each([
   ['by default', {}, { filter: false, webhooks: undefined }],
   ['with `failClosed`', { failClosed: true }, { filter: false, webhooks: 2 }],
+  ['the same without match conditions', { failClosed: true, kubernetes: '1.28' }, { filter: false, webhooks: 2 }],
   [
-    'the same without match conditions',
-    { failClosed: true, kubernetes: '1.28' },
-    { filter: false, webhooks: undefined },
+    "the same if postern's namespace is excluded",
+    { failClosed: true, kubernetes: '1.28', excludedNamespaces: ['postern'] },
+    { filter: false, webhooks: 1 },
   ],
   ['with a prefilter in 1.30', { prefilter: true, kubernetes: '1.30' }, { filter: true, webhooks: 2 }],
   ['with one in 1.29', { prefilter: true, kubernetes: '1.29' }, { filter: false, webhooks: undefined }],

@@ -47,7 +47,7 @@ it.each([
     'Ignore',
     { closes: [], closesIfFiltered: [] },
   ],
-  ['a warning', on('a', { actions: ['Warn'] }), 'Fail', { closes: ['denial'], closesIfFiltered: ['denial'] }],
+  ['a warning', on('a', { actions: ['Warn'] }), 'Fail', { closes: [], closesIfFiltered: ['denial'] }],
   ['a patch in a closed entry', mutation('a'), 'Fail', { closes: ALL, closesIfFiltered: ALL }],
   ['a patch in an open entry', mutation('a'), 'Ignore', { closes: [], closesIfFiltered: [] }],
 ])('what fails closed of %s', (_, manifests, failurePolicy, expected) => {

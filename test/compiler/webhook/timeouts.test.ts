@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { lintWebhooks } from '#authoring/lint';
 import { manifestOf } from '#compiler/manifest';
 import { timeoutWarnings, webhookConfigurations } from '#compiler/webhook';
-import { sparingApiServer } from '#compiler/webhook/parts.ts';
+import { SPARED } from '#compiler/webhook/parts.ts';
 import { add, compile, inEnv, patching, policy } from '../../support/fixtures/manifests.ts';
 import { random } from '../../support/random.ts';
 import { entry, has, is, rule, term, times } from './fixtures.ts';
@@ -81,6 +81,7 @@ it('so does that for a selector of a mutation of Namespaces', () => {
 const timed = (timeoutSeconds, { webhook, ...more } = {}) =>
   entry({ phase: 'mutate', webhook: { failurePolicy: 'Ignore', timeoutSeconds, ...webhook }, ...more });
 const CLOSED = { webhook: { failurePolicy: 'Fail' } };
+const TWIN = { failurePolicy: 'Ignore', matchConditions: [{ name: SPARED, expression: 'true' }] };
 const validatingIn = (env) =>
   timed(17, { phase: 'validate', webhook: { namespaceSelector: { matchExpressions: [is('env', env)] } } });
 
@@ -91,7 +92,11 @@ it.each([
     [timed(17, { webhook: validatingIn('a').webhook }), validatingIn('b'), validatingIn('c')],
     /wait for 2 calls/,
   ],
-  ["the twins for the API server's writes", times(2, () => sparingApiServer(timed(17, CLOSED))), /can make 2 calls/],
+  [
+    'the twins for what no outage may refuse',
+    times(2, () => timed(17, { parts: [CLOSED.webhook, TWIN] })),
+    /can make 2 calls/,
+  ],
   ['a slow mutation and a validation', [timed(17, CLOSED), timed(17, { ...CLOSED, phase: 'validate' })], undefined],
 ])('the warning for %s', (_, entries, pattern) => {
   expect(timeoutWarnings({ entries })[0]?.message).toEqual(pattern && expect.stringMatching(pattern));

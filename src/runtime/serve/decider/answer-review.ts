@@ -183,13 +183,13 @@ function shownVerdict(outcome: Outcome, denial: DenialContext | undefined): Outc
  */
 function withDecisionsOfThisCall(
   { pair, fingerprint, failsOpen = false }: AnswerInput,
-  { userInfo: { username } }: AdmissionRequest,
+  { userInfo: { username }, namespace }: AdmissionRequest,
   outcome: Outcome,
 ): Outcome {
   if (!pair) return outcome;
 
   // The first fingerprint takes a twentieth of a cold start, so it is made only if it makes a difference.
-  const decisions = decisionsOfCall(outcome.decisions, pair, { failsOpen, username });
+  const decisions = decisionsOfCall(outcome.decisions, pair, { failsOpen, username, namespace });
   if (decisions.length === outcome.decisions.length || fingerprint?.() !== pair.fingerprint) return outcome;
   return { ...outcome, decisions };
 }

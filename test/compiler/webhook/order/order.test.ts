@@ -235,9 +235,10 @@ describe('the entries', () => {
     ]);
   });
 
-  it('of the shipped mutations are the same with the setting, so it costs no call', () => {
+  it('of the shipped mutations for all namespaces are the same with the setting, so it costs no call', () => {
     const read = (name, file) => readFileSync(`policies/${name}/${file}.yaml`, 'utf8');
-    const names = SHIPPED_NAMES.filter((name) => read(name, 'policy').includes('kind: MutatingAdmissionPolicy'));
+    const mutations = SHIPPED_NAMES.filter((name) => read(name, 'policy').includes('kind: MutatingAdmissionPolicy'));
+    const names = mutations.filter((name) => !read(name, 'binding').includes('namespaceSelector'));
     const compiled = compile(names.map((name) => ['policy', 'binding'].map((file) => parse(read(name, file)))));
 
     const { entries } = routingOf(compiled, { prefilter: true, mutateFirst: true });
