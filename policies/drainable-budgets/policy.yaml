@@ -10,7 +10,7 @@ metadata:
     postern/denied: "minAvailable: 2 for a Deployment with 2 replicas"
     postern/instead: "maxUnavailable: 1"
 spec:
-  failurePolicy: Fail
+  failurePolicy: Ignore
   matchConstraints:
     resourceRules:
     - apiGroups: ["policy"]

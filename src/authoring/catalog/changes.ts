@@ -27,6 +27,9 @@ const SPARES_SIDECARS: PolicyChange = {
 const FORBIDS: PolicyChange = {
   changed: 'it denies with 403, because `kubectl apply --force` deletes an object after 422',
 };
+const SKIPPED_IN_OUTAGE: PolicyChange = {
+  looser: 'an outage or an error skips it, because it has `failurePolicy: Ignore`',
+};
 const ADD_ONS: PolicyChange = { looser: 'what the add-on managers of GKE, EKS, k3s and RKE2 write' };
 const PLACEHOLDER_IN_TEMPLATE = "Istio's `image: auto` in a workload, though not in a Pod";
 const SAFER_ADVICE: PolicyChange = { changed: 'its message says when the advice does harm under a deploy tool' };
@@ -166,6 +169,11 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, PolicyChange>>>> 
       looser: 'a CPU limit that is null in an added kind',
     },
     'topology-spread': { stricter: 'an anti-affinity without terms in an added kind' },
+    'default-resource-requests': SKIPPED_IN_OUTAGE,
+    'drainable-budgets': SKIPPED_IN_OUTAGE,
+    'latest-tag': { stricter: 'with Deny, an outage refuses its violators, because it has `failurePolicy: Fail`' },
+    'namespace-labels': SKIPPED_IN_OUTAGE,
+    'namespace-scheduling': { changed: 'its binding selects only the namespaces with the label `node-pool`' },
   },
 };
 
