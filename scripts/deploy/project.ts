@@ -29,7 +29,7 @@ export async function readProject(): Promise<Project | undefined> {
 export async function createProject(store: string, io: Io): Promise<readonly string[]> {
   const publicKeys = [(await writeKeys(PROJECT_FOLDER, false)).publicKeys];
   io.out(`the keys are in ${SECRETS_FOLDER}: keep a copy, because only they can publish to this function\n`);
-  await changeSettings({ store, publicKeys, mutateFirst: true, prefilter: true }, io);
+  await changeSettings({ store, publicKeys }, io);
   return publicKeys;
 }
 

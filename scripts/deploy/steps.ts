@@ -4,7 +4,7 @@ import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { declareFields, findSigner, loadProject, type Project } from '#fleet/project';
 import { clusterNameForContext } from '#fleet/scaffold/project-file.ts';
-import { announce, describeOutage } from './announce.ts';
+import { announce, OUTAGE_NOTICE } from './announce.ts';
 import { openAws } from './aws.ts';
 import type { BucketAge, Cloud } from './cloud.ts';
 import { openCloudflare } from './cloudflare.ts';
@@ -77,7 +77,7 @@ export async function deploy(request: Request, shell: Shell, io: Io): Promise<vo
     throw error;
   }
 
-  io.out(`${describeOutage(project)}\n`);
+  io.out(`${OUTAGE_NOTICE}\n`);
   if (cloud.lastWarning) io.err(`warning: ${cloud.lastWarning}\n`);
 }
 

@@ -32,7 +32,9 @@ export async function refuseFacts(policies: readonly string[], io: Io): Promise<
 
 /** Publishes too. `sync --out` needs no cluster, but leaves the token out of its files. Throws `InputError` or `CommandFailed`. */
 export async function writeWebhooks(shell: Shell, io: Io): Promise<void> {
-  if (!shell.isDryRun) await declareFields(await loadProject(PROJECT_FOLDER), UNSEEN_CLUSTER, { sender: false });
+  // Nothing can probe this cluster. As after `connect`, a person applies its webhooks, and sees at once if they fail.
+  const settings = { sender: false, failClosedWithoutProof: true };
+  if (!shell.isDryRun) await declareFields(await loadProject(PROJECT_FOLDER), UNSEEN_CLUSTER, settings);
   shell.change(['postern', 'sync', '--out', EXPORT_FOLDER, '--project', PROJECT_FOLDER]);
   if (shell.isDryRun) return;
 
@@ -47,5 +49,7 @@ export async function writeWebhooks(shell: Shell, io: Io): Promise<void> {
   await writeWhole(WEBHOOKS_FILE, webhooks, { mode: 0o600 });
 
   io.out(`wrote ${WEBHOOKS_FILE}, which holds a secret token; now apply it to one cluster:
-  ${shellCommand(['kubectl', 'apply', '-f', WEBHOOKS_FILE])}\n`);
+  ${shellCommand(['kubectl', 'apply', '-f', WEBHOOKS_FILE])}
+if its API server cannot reach the function, it refuses requests until you undo this:
+  ${shellCommand(['kubectl', 'delete', '-f', WEBHOOKS_FILE])}\n`);
 }

@@ -25,8 +25,8 @@ const labels = { env: 'prod' };
 
 it('sync warns of the clusters that deny unsigned images and fail open', async () => {
   const world = await createWorld({
-    open: { labels },
-    closed: { labels, failClosed: true },
+    open: { labels, failClosed: false },
+    closed: { labels },
     dev: { labels: { env: 'dev' } },
   });
   expect((await world.sync([SIGNED, policy('maps'), attestor(key)])).warnings).toEqual([

@@ -28,7 +28,6 @@ const status = async (probes = true) => (await fleetStatus(world.fleet(), probes
 
 beforeEach(async () => {
   world = await createWorld({ prod: {} });
-  world.project.prefilter = true;
   await world.sync([policy('maps')]);
 });
 
@@ -83,7 +82,10 @@ it('a shadow sees what it would deny, and an outage does not refuse that', async
 
 it.each([
   [false, 'an outage refuses violators of maps; skips exact, mark, facts; admits the rest'],
-  [true, 'an outage refuses violators of exact, maps; refuses compliant requests too for mark, facts; admits the rest'],
+  [
+    true,
+    'an outage refuses violators of exact, maps; can refuse compliant requests too for mark, facts; admits the rest',
+  ],
 ])('with failClosed %s, the plan and status say what an outage does', async (failClosed, summary) => {
   world.project.clusters.prod = { failClosed };
   const policies = [
@@ -95,11 +97,15 @@ it.each([
   ];
   const [{ outage, diagnostics }] = (await world.sync(policies)).clusters;
   expect([outage.summary, (await status()).outage.summary]).toEqual([summary, summary]);
-  expect(diagnostics).toMatchObject([{ message: 'not filtered, because it reads `namespaceObject`: facts' }]);
+  expect(diagnostics).toMatchObject([
+    { message: 'not filtered, because it reads `namespaceObject`: facts' },
+    ...(failClosed ? [] : [{ code: 'open-denial' }]),
+  ]);
 });
 
 it('status says what an outage does to webhooks that were restored from a backup', async () => {
   const facts = policy('facts', 'has(namespaceObject.metadata.name)');
+  world.project.clusters.prod = { failClosed: false };
   await world.sync([policy('maps'), facts]);
   const backup = structuredClone(world.cluster('prod').objects.get('ValidatingWebhookConfiguration postern'));
   for (const name of ['a', 'b', 'c']) await world.sync([policy('maps', `object.metadata.name != '${name}'`), facts]);
@@ -122,6 +128,7 @@ it.each([
 it('it can be switched off during an outage', async () => {
   world.project.clusters.prod = { prefilter: false };
   expect(await status()).toMatchObject({ state: 'pending', reason: expect.stringContaining('prefilter is still on') });
+  world.project.clusters.prod.failClosed = false;
   await inOutage(() => world.sync([policy('maps')]));
   expect(await inOutage()).toBe('admitted admitted admitted');
   expect(await inOutage(status)).not.toHaveProperty('outage');

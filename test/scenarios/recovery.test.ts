@@ -148,7 +148,7 @@ describe.each([
       await sync();
       expect(await status()).toMatchObject({ state: 'enforcing', failClosed: true });
       world.app = undefined;
-      world.project.clusters.prod.failClosed = false;
+      Object.assign(world.project.clusters.prod, { failClosed: false, prefilter: false });
       expect((await sync()).failure).toContain('delivered without a probe');
       expect([await verdicts(), await status()]).toMatchObject(['admitted admitted', { failClosed: false }]);
     },

@@ -51,7 +51,7 @@ export const tenant = (name) => [namespace(name), rules(name), role('user', name
 export const BALLAST = [namespace('ballast'), rules('ballast', { text: 'x'.repeat(600_000) })];
 
 export async function joinedCluster(objects, settings = {}, policies = POLICIES) {
-  const fleet = await exportedFleet({ prod: settings });
+  const fleet = await exportedFleet({ prod: { failClosed: false, prefilter: false, ...settings } });
   const { world, prod } = fleet;
   prod.put(...objects);
   await fleet.join();

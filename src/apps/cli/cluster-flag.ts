@@ -6,7 +6,7 @@ import { inWebhookOrder } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, hasGroups, withoutGroups } from '#engine/policy';
 import { orderOptionsOf } from '#fleet/operations/documents/connection.ts';
-import { type DeclaredCluster, findProject, type Project, refuseBroken } from '#fleet/project';
+import { type DeclaredCluster, findProject, type Project, refuseBroken, webhookSettingsOf } from '#fleet/project';
 import type { Arguments, Flag } from './arguments.ts';
 import { readChosenProject } from './project-flag.ts';
 
@@ -63,6 +63,5 @@ export function inClusterOrder(
 ): CompiledPolicies {
   if (!settings) return view;
 
-  const { mutateFirst = project?.mutateFirst ?? false } = settings;
-  return inWebhookOrder(view, orderOptionsOf({ ...settings, mutateFirst }, kubernetes));
+  return inWebhookOrder(view, orderOptionsOf({ ...settings, ...webhookSettingsOf(project, settings) }, kubernetes));
 }

@@ -16,7 +16,7 @@ import { type Diagnostic, InputError, type Source } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { plural } from '#engine/values';
 import { namespacesWithoutPolicies } from '#fleet/operations/documents/connection.ts';
-import { findProject, type Project } from '#fleet/project';
+import { findProject, type Project, webhookSettingsOf } from '#fleet/project';
 import type { Arguments } from './arguments.ts';
 import { EXCLUDE_FLAG } from './exclude-flag.ts';
 import { KUBERNETES_FLAG } from './kubernetes-version.ts';
@@ -35,7 +35,7 @@ export const lint: Verb = defineVerb({
     project: PROJECT_FLAG,
     kubernetes: KUBERNETES_FLAG,
     prefilter: {
-      help: 'report bindings that need a call of the function even for compliant requests, and why; the default in a project with a prefilter',
+      help: 'report bindings that need a call of the function even for compliant requests, and why; the default in a project that declares a cluster',
     },
     fix: { help: 'correct what has only one right form, in the files' },
     exclude: EXCLUDE_FLAG,
@@ -89,7 +89,8 @@ function filteringClusters(
 ): readonly FilteringCluster[] {
   const given = args.text('kubernetes');
   const clusters = Object.entries(project?.clusters ?? {}).flatMap(([name, settings]) => {
-    const { prefilter = project?.prefilter, labels = {}, failClosed, kubernetes = DEFAULT_VERSION } = settings;
+    const { labels = {}, kubernetes = DEFAULT_VERSION } = settings;
+    const { prefilter, failClosed } = webhookSettingsOf(project, settings);
     if (!project || !prefilter) return [];
     const excludedNamespaces = namespacesWithoutPolicies(project, settings);
     return [{ name, labels, failClosed, excludedNamespaces, kubernetes: given ?? kubernetes }];

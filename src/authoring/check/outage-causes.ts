@@ -102,8 +102,8 @@ export function explainRefusal(
 
   if (!hasPrefilter)
     return {
-      reason: '`failClosed` is set, and without a prefilter each request that a policy matches needs the function',
-      fix: 'set `prefilter: true`, or unset `failClosed`',
+      reason: 'without a prefilter, each request that a mutation or a Deny binding matches needs the function',
+      fix: 'let `postern sync` give the cluster a prefilter, which needs Kubernetes 1.30, or set `failClosed: false`',
     };
 
   // If a binding's selectors did not fit into the webhook's conditions, it also gets requests that it does not select.
@@ -111,9 +111,9 @@ export function explainRefusal(
   const suspects = unfiltered.length > 0 ? unfiltered : allUnfiltered[phase];
 
   if (phase === 'mutate') {
-    const reason = 'a mutating policy must see it, and `failClosed` is set';
+    const reason = 'a mutating policy with `failurePolicy: Fail` must see it';
     const fix =
-      'write what the patch adds into the manifest (`postern check --explain` shows it), or unset `failClosed`';
+      'write what the patch adds into the manifest (`postern check --explain` shows it), or give the policy `failurePolicy: Ignore`';
     if (suspects.length === 0)
       return { reason, fix: `${fix}. If no policy changes the object, ${TOO_LARGE}: make it smaller` };
 
@@ -138,7 +138,7 @@ export function explainRefusal(
     };
 
   return {
-    reason: `only the function can decide it: \`failClosed\` is set, and the prefilter cannot judge ${someOf(suspects, 'bindings')}`,
-    fix: '`postern lint` says why; give such a policy `failurePolicy: Ignore`, or unset `failClosed`',
+    reason: `only the function can decide it: the prefilter cannot judge ${someOf(suspects, 'bindings')}`,
+    fix: '`postern lint` says why; give such a policy `failurePolicy: Ignore`, or set `failClosed: false`',
   };
 }

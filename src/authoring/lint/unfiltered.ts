@@ -2,7 +2,14 @@
 
 import { offsetToRange, type PolicyDocument } from '#compiler/compile';
 import { FOR_ADDED_KINDS, NO_ROOM } from '#compiler/prefilter';
-import { filterIn, PREFILTER_SINCE, planRouting, type RoutingOptions, subjectsOf } from '#compiler/webhook';
+import {
+  filterIn,
+  PREFILTER_SINCE,
+  planRouting,
+  type RoutingOptions,
+  subjectsOf,
+  UNFILTERED_EFFECT,
+} from '#compiler/webhook';
 import { type Diagnostic, spanAt } from '#engine/diagnostics';
 import { fieldText, minorOf } from '#engine/kubernetes';
 import { allPolicies, type CompiledPolicies, viewOf, withoutGroups } from '#engine/policy';
@@ -66,7 +73,7 @@ function unfilteredIn(
           severity: 'warning',
           code: 'not-filtered',
           message: `the binding \`${binding.name}\` is not filtered, because ${reason}`,
-          help: `compliant requests that get here call the function, and \`failClosed\` decides in an outage${advice}`,
+          help: `${UNFILTERED_EFFECT}${advice}`,
           field: fieldText(path),
           span: text ? spanAt(text, start, end) : document.span(path),
         },

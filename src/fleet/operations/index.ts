@@ -23,7 +23,7 @@ export {
   type StoredClusters,
 } from './documents/clusters.ts';
 export { contextOf, declaredIn, wantedLabelsOf } from './documents/connection.ts';
-export { connectionSummary } from './documents/connection-summary.ts';
+export { connectionSummary, hasOwnFailMode } from './documents/connection-summary.ts';
 export { askFunction, refuseOlderFunction } from './documents/deployed.ts';
 export { type SentFacts, sendFacts } from './facts/send.ts';
 export { type Fleet, openFleet } from './fleet.ts';
@@ -64,6 +64,7 @@ export { makeMove } from './publish/make-move.ts';
 export { applyMove, type MovePlan, NEVER, planMove } from './publish/move.ts';
 export { nativePolicies } from './publish/native-policies.ts';
 export { heldText } from './publish/older-readers.ts';
+export { openDenials } from './publish/open-denials.ts';
 export { outdatedFilters } from './publish/outdated-filters.ts';
 export { signStore } from './publish/sign-store.ts';
 export { resumePolicy, type SuspensionResult, suspendPolicy } from './publish/suspend-policy.ts';

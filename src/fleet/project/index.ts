@@ -43,3 +43,12 @@ export { identifyKey, isKeyAddress, openKeyService, remoteKeyOf } from './remote
 export { isFleetDocument, isLeaked, isLeakedKey, KEY_CHANGE_GUIDE } from './removed-keys.ts';
 export { CONNECTION_FIELDS, DECLARED_CLUSTER, type DeclaredCluster, SERVICE } from './schema.ts';
 export { projectOfStore } from './store-project.ts';
+export {
+  CONNECT_DEFAULTS,
+  missingDefaults,
+  SYNC_DEFAULTS,
+  storedWebhookSettings,
+  type WebhookSettingName,
+  type WebhookSettings,
+  webhookSettingsOf,
+} from './webhook-settings.ts';

@@ -46,7 +46,10 @@ export const CONNECTION_FIELDS = {
   provider: v.exactOptional(described('By default detected.', v.picklist(PROVIDERS))),
   labels: v.exactOptional(described('For `--selector`, and for the annotation `postern/clusters`.', LABELS)),
   failClosed: v.exactOptional(
-    described('Refuse requests while the function does not answer. By default they are admitted.', v.boolean()),
+    described(
+      'In an outage, refuse the requests that need the function for a `Deny` binding or a mutation. By default true.',
+      v.boolean(),
+    ),
   ),
   prefilter: v.exactOptional(described('By default that of the project.', v.boolean())),
   mutateFirst: v.exactOptional(described('By default that of the project.', v.boolean())),
@@ -203,7 +206,7 @@ const POD = v.strictObject({
 export const DECLARED_CLUSTER = v.strictObject({
   ...CONNECTION_FIELDS,
   failClosedWithoutProof: v.exactOptional(
-    described('Let `sync --out` write `failClosed` before a probe has passed.', v.boolean()),
+    described('Let `sync --out` write webhooks that fail closed before a probe has passed.', v.boolean()),
   ),
   channel: v.exactOptional(described('By default that of the project.', NAME)),
   kubernetes: v.exactOptional(
@@ -261,10 +264,16 @@ export const PROJECT_SCHEMA = v.strictObject({
     described('File of the certificate that clusters trust. Absent for a public authority.', v.string()),
   ),
   prefilter: v.exactOptional(
-    described('API servers call the function only for requests that a policy may object to or change.', v.boolean()),
+    described(
+      'API servers call the function only for requests that a policy may object to or change. By default true, except for `connect`.',
+      v.boolean(),
+    ),
   ),
   mutateFirst: v.exactOptional(
-    described('Mutations run before the webhooks of others, and in the order of their names.', v.boolean()),
+    described(
+      'Mutations run before the webhooks of others, and in the order of their names. By default true.',
+      v.boolean(),
+    ),
   ),
   keepRecords: v.exactOptional(
     described('`postern serve` records violations and patches in the store, for `why` and `report`.', v.boolean()),

@@ -39,6 +39,7 @@ export function senderText({ sender }: Cluster, now: number): string {
 
 /** By the code of a warning, what it adds to the row of its cluster. */
 const OUTAGE_NOTES: Readonly<Record<string, string>> = {
+  'waits-for-probe': 'not closed yet',
   'depends-on-patch': 'can refuse what needs a patch',
   'timeouts-add-up': 'can time out',
 };
@@ -81,7 +82,7 @@ export function reasonLines(clusters: readonly Cluster[]): readonly string[] {
   });
 }
 
-/** What an outage does in the clusters with a prefilter. A sentence that several clusters share stands once. */
+/** What an outage does in the clusters that can refuse requests. A sentence that several clusters share stands once. */
 export function outageLines(clusters: readonly Cluster[]): readonly string[] {
   const sentenceOf = ({ outage, fix }: Cluster): string => {
     const premise = outage?.isAssumed ? 'if the webhooks are as postern last wrote them, ' : '';
@@ -94,7 +95,7 @@ export function outageLines(clusters: readonly Cluster[]): readonly string[] {
   });
 }
 
-/** The warnings about timeouts, and about denials that depend on a patch. One that several clusters share stands once. */
+/** The warnings about a missing probe, about timeouts, and about denials that depend on a patch. One that several clusters share stands once. */
 export function outageWarningLines(clusters: readonly Cluster[]): readonly string[] {
   const warnings = clusters.flatMap(({ name, outageWarnings = [] }) =>
     outageWarnings.map((warning) => ({ name, text: formatShortWarning(warning) })),

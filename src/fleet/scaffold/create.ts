@@ -103,7 +103,7 @@ export async function createProject(folder: string, options: CreateOptions): Pro
     url,
     clusterFolder,
     hasCertificate: platform.hasCertificate,
-    prefilter: options.prefilter || isGitOps,
+    prefilter: options.prefilter,
   };
   await writeNew(folder, PROJECT_FILE, projectText({ ...values, ...fields, contexts: isGitOps ? [] : contexts }));
 

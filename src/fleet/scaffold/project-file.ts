@@ -43,10 +43,8 @@ publicKeys:
       `# Credentials of clusters are encrypted with this key, for the function alone. Its private key is in .postern/unsealing-key.pem.
 sealingKey: ${sealingKey}`,
     fields.prefilter &&
-      `# Compliant requests stay in the cluster. While the function is down, they are admitted and violators are refused.
+      `# Compliant requests stay in the cluster, also in one that \`postern connect\` has connected.
 prefilter: true`,
-    `# Mutations run before the webhooks of others, as native policies do, and in the order of their names.
-mutateFirst: true`,
     `# \`postern serve\` records violations and patches in the store, for \`postern why\` and \`postern report\`.
 keepRecords: true`,
     fields.rollUps &&

@@ -45,7 +45,7 @@ export function unsentRequests(
   // Gatekeeper's webhook fails open by default. A mutation is not held back either: it must not run twice.
   const isKyverno = engineOf(entry.source.manifest.apiVersion) === 'Kyverno';
   if (isKyverno && entry.policies.some((policy) => deniesInOutage(policy) && limits.failsOpen(policy)))
-    return 'Kyverno fails closed, and postern admits violators while the function is down: set `failClosed`, or `prefilter` if that can filter the policy (docs/guides/fail-modes.md)';
+    return 'Kyverno fails closed, and postern admits violators while the function is down: remove `failClosed: false` (docs/guides/fail-modes.md)';
   return undefined;
 }
 

@@ -74,7 +74,7 @@ it.each([
   ['the next revision', () => world.publish([policy('maps', 'true')]).then(() => world.connect('prod'))],
   ['--forget-previous', () => world.connect('prod', {}, { forgets: true }).then(() => world.connect('prod'))],
 ])('the webhook of the last mutating policy stays for one rollback, and goes with %s', async (_, next) => {
-  const entries = () => world.cluster('prod').objects.get('MutatingWebhookConfiguration postern').webhooks;
+  const entries = () => world.cluster('prod').objects.get('MutatingWebhookConfiguration 0-postern').webhooks;
   await world.publish([policy('maps'), mutation('m')]);
   await world.connect('prod');
   await world.publish([policy('maps')]);

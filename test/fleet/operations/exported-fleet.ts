@@ -141,6 +141,13 @@ export async function exportedFleet(declared = {}, atEnd = onTestFinished) {
       return { fleet: own, run, signedBucket };
     },
     deliver: () => fleet.apply().then(() => fleet.report()),
+    /** As the workflow does. A new cluster fails closed only after its sender has reported. */
+    async deliverInStages(manifests) {
+      for (const _ of [1, 2]) {
+        await fleet.sync(manifests);
+        await fleet.deliver();
+      }
+    },
   };
   return fleet;
 }

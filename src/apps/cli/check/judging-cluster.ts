@@ -3,11 +3,21 @@
 import type { LoggedReview, OutageOptions } from '#authoring/check';
 import type { Io } from '#authoring/output';
 import { parseCluster, type ViewRequest, withoutNamespaces } from '#authoring/simulate';
+import { PREFILTER_SINCE } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
+import { DEFAULT_VERSION, minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, decidingLike } from '#engine/policy';
 import { readCluster } from '#fleet/operations/documents/clusters.ts';
 import { connectionOf, namespacesWithoutPolicies } from '#fleet/operations/documents/connection.ts';
-import { type DeclaredCluster, findProject, openProjectStore, type Project } from '#fleet/project';
+import {
+  type DeclaredCluster,
+  findProject,
+  openProjectStore,
+  type Project,
+  storedWebhookSettings,
+  type WebhookSettings,
+  webhookSettingsOf,
+} from '#fleet/project';
 import { BundleError, isName, StoreError } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 import { inClusterOrder, viewFor, viewRequest } from '../cluster-flag.ts';
@@ -18,7 +28,7 @@ export interface JudgingCluster extends Pick<ViewRequest, 'declared'> {
   readonly view: ViewRequest;
   /** The cluster's version: from the flags, else from postern.yaml, else as the store has recorded it. */
   readonly kubernetes: string | undefined;
-  /** How its webhooks are generated for `enforced`. Without a cluster, with a prefilter. */
+  /** How its webhooks are generated for `enforced`. Without a cluster, as for the project's clusters. */
   readonly webhooks: OutageOptions;
   /** The policies as the cluster enforces them. Throws `InputError`. */
   enforced(compiled: CompiledPolicies): CompiledPolicies;
@@ -38,16 +48,36 @@ export async function judgingCluster(
   const request = line ? viewOfLine(ofFlags, line) : ofFlags;
   const given = await versionFor(args, io);
   const { cluster: name = '' } = parseCluster(request);
-  const project = isName(name) && (await findProject(args.text('project'))) ? await readChosenProject(args) : undefined;
+  const project = (await findProject(args.text('project'))) ? await readChosenProject(args) : undefined;
   const declared = project?.clusters[name];
   const isComplete = declared && (given ?? declared.kubernetes) !== undefined;
-  const stored = project && mayReadStore && !isComplete ? await storedSettings(project, name, io) : undefined;
+  const stored =
+    project && isName(name) && mayReadStore && !isComplete ? await storedSettings(project, name, io) : undefined;
   const settings = declared ?? stored;
   const kubernetes = given ?? declared?.kubernetes ?? stored?.kubernetes;
   if (settings && kubernetes === undefined)
     io.err(`the version of ${name} is not known, so the default decides: set its \`kubernetes\` in postern.yaml\n`);
   const view = settings ? { ...request, declared: { ...request.declared, [name]: settings } } : request;
-  return { ...judgingLike(view, settings, kubernetes, project, io), declared: request.declared };
+  const judging = { ...judgingLike(view, settings, kubernetes, project, io), declared: request.declared };
+  if (settings) return judging;
+
+  return { ...judging, webhooks: { ...judging.webhooks, ...strictestSettings(project, given) } };
+}
+
+/**
+ * Returns the settings under which an outage refuses whatever it refuses in some cluster of postern.yaml. Without a
+ * declared cluster, they are the defaults. `given` is the version from the flags.
+ */
+function strictestSettings(project: Project | undefined, given: string | undefined): WebhookSettings {
+  const all = Object.values(project?.clusters ?? {}).map((settings) => {
+    const { failClosed, prefilter, mutateFirst } = webhookSettingsOf(project, settings);
+    const isTooOld = minorOf(given ?? settings.kubernetes ?? DEFAULT_VERSION) < PREFILTER_SINCE;
+    return { failClosed, prefilter: prefilter && !isTooOld, mutateFirst };
+  });
+
+  const closed = all.filter(({ failClosed }) => failClosed);
+  const strictest = closed.find(({ prefilter }) => !prefilter) ?? closed[0] ?? all.find(({ prefilter }) => prefilter);
+  return strictest ?? all[0] ?? webhookSettingsOf(project, undefined);
 }
 
 function viewOfLine(request: ViewRequest, line: LoggedReview): ViewRequest {
@@ -77,9 +107,7 @@ export function judgingLike(
     kubernetes,
     webhooks: {
       kubernetes,
-      failClosed: settings?.failClosed,
-      prefilter: settings ? (settings.prefilter ?? project?.prefilter) : true,
-      mutateFirst: settings?.mutateFirst ?? project?.mutateFirst,
+      ...webhookSettingsOf(project, settings),
       callsService: settings?.localCopy === true || settings?.service !== undefined,
       excludedNamespaces: [],
       splitsVersions: true,
@@ -95,8 +123,8 @@ async function storedSettings(project: Project, name: string, io: Io): Promise<D
     const cluster = await readCluster(await openProjectStore(project, io), name);
     return (
       cluster && {
-        mutateFirst: false,
         ...connectionOf(name, cluster),
+        ...storedWebhookSettings(connectionOf(name, cluster)),
         ...(cluster.kubernetes ? { kubernetes: cluster.kubernetes } : {}),
       }
     );

@@ -1,7 +1,7 @@
 /** `postern clusters`: the connected clusters and how they are connected. */
 
 import { type ExitCode, table } from '#authoring/output';
-import { clusterNames, connectionSummary, readCluster } from '#fleet/operations';
+import { clusterNames, connectionSummary, hasOwnFailMode, readCluster } from '#fleet/operations';
 import { openProjectStore } from '#fleet/project';
 import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -18,9 +18,11 @@ export const clusters: Verb = defineVerb({
   async run(args, io): Promise<ExitCode> {
     const store = await openProjectStore(await readChosenProject(args), io);
     const found = [];
+    const handWritten = new Set<string>();
     for (const name of await clusterNames(store)) {
       const cluster = await readCluster(store, name);
       if (!cluster) continue;
+      if (hasOwnFailMode(name, cluster)) handWritten.add(name);
       const { channel, kubernetes = '' } = cluster;
       found.push({ name, channel, kubernetes, ...connectionSummary(name, cluster) });
     }
@@ -34,7 +36,7 @@ export const clusters: Verb = defineVerb({
       kubernetes || '-',
       provider,
       facts,
-      failClosed ? 'yes' : 'no',
+      handWritten.has(name) ? '-' : failClosedText(failClosed),
       service ?? 'url',
       context,
     ]);
@@ -44,3 +46,7 @@ export const clusters: Verb = defineVerb({
     return 0;
   },
 });
+
+function failClosedText(failClosed: boolean | undefined): string {
+  return failClosed ? 'yes' : 'no';
+}

@@ -36,10 +36,10 @@ export const connect: Verb = defineVerb({
     out: OUT_FLAG,
     ...CONNECTION_FLAGS,
   },
-  usualFlags: ['url', 'context', 'without-cluster', 'fail-closed', 'out', 'output', 'project'],
+  usualFlags: ['url', 'context', 'without-cluster', 'fail-open', 'out', 'output', 'project'],
   examples: [
     ['postern connect prod --url "$URL"\nkubectl --context prod apply -f prod-webhooks.yaml', 'a first cluster'],
-    ['postern connect prod --fail-closed', 'later: refuse requests while the function does not answer'],
+    ['postern connect prod --fail-open', 'admit all requests while the function does not answer'],
   ],
   async run(args, io): Promise<ExitCode> {
     const [name, settings] = [readClusterArgument(args), settingsOfFlags(args)];

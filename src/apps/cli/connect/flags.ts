@@ -19,8 +19,12 @@ export const CONNECTION_FLAGS = {
     value: 'namespace/name[:port]',
     help: 'call a Service in the cluster instead of the `url` of postern.yaml',
   },
-  'fail-closed': { help: 'while the function does not answer, refuse requests where a policy has failurePolicy Fail' },
-  'fail-open': { help: 'while the function does not answer, admit requests; this is the default' },
+  'fail-closed': {
+    help: 'in an outage, refuse the requests that a policy with failurePolicy Fail could deny or patch; this is the default',
+  },
+  'fail-open': {
+    help: 'in an outage, admit the requests that need the function; it is remembered, and works while the function is down',
+  },
   facts: {
     value: 'way',
     choices: ['live', 'snapshot'],

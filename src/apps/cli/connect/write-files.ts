@@ -14,8 +14,8 @@ import { FACTS_MAX_AGE_SECONDS } from '#snapshots';
 const HEADER = `# Made by postern. The addresses hold the secret token of the cluster: whoever has it can ask in the cluster's name.\n`;
 
 /**
- * Writes the files, and says what to do with them. It writes no webhooks, and returns 3, when the function is not ready
- * for them. A user who writes webhooks by hand is not told to apply the generated ones.
+ * Writes the files, and says what to do with them. It returns 3 when the function is not ready, and then writes no
+ * webhooks unless they open the cluster. A user who writes webhooks by hand is not told to apply the generated ones.
  */
 export async function writeConnectionFiles(
   prepared: Preparation,
@@ -27,12 +27,13 @@ export async function writeConnectionFiles(
   const { request, connection, served } = plan;
   const { name } = request;
   io.err(`${describeCluster(prepared)}\n`);
+  for (const { setting, text } of plan.changes.settings) if (setting && MODES.has(setting)) io.err(`${text}\n`);
   printDiagnostics(plan.diagnostics, io);
 
   // Without the cluster, only a sender can store the first snapshot.
   const waitsForSender = failure?.isAboutFacts && isWithoutCluster(request.delivery);
   if (!failure || waitsForSender) await writeFactsFile(prepared, project, io);
-  if (failure) {
+  if (failure && !opensCluster(prepared)) {
     io.err(`postern: cannot serve ${name} yet: ${failure.reason}\nFix this, and run the command again.\n`);
     if (connection.isRotating)
       io.err(`${name} has two tokens, but this run wrote no webhooks with the new one: do not end the old one yet\n`);
@@ -46,6 +47,10 @@ export async function writeConnectionFiles(
   const byHand = `${handWrittenStep(prepared)}${isSeen ? '' : '. If the cluster has generated ones, apply it'}`;
   if (file === '-') io.out(text);
   else await writeSecretFile(file, text, isHandWritten ? byHand : applyStep(prepared, file), io);
+  if (failure) {
+    io.err(`postern: these webhooks fail open, but they are not checked: ${failure.reason}\n`);
+    return 3;
+  }
   if (isHandWritten) return 0;
 
   const openMode = connection.prefilter ? 'with a prefilter' : 'failing open';
@@ -54,7 +59,19 @@ export async function writeConnectionFiles(
   io.err(
     `then ${name} runs revision ${served.revision} of ${cluster.channel}, ${mode}; \`postern doctor ${name}\` proves it${where}\n`,
   );
+  if (connection.failClosed && file !== '-')
+    io.err(
+      `if its API server cannot reach the function, it refuses requests until you undo this:\n  ${kubectl(prepared, 'delete', file)}\n`,
+    );
   return 0;
+}
+
+/** The settings of a plan that decide what an outage does, and when mutations run. */
+const MODES: ReadonlySet<string> = new Set(['fail', 'prefilter', 'mutateFirst']);
+
+/** Whether the user lets a connected cluster fail open. That is a way out of an outage, so it needs no probe. */
+function opensCluster({ plan: { before, connection } }: Preparation): boolean {
+  return before !== undefined && connection.failClosed === false && !connection.isRotating;
 }
 
 /** Whether the cluster was not read this time, and had hand-written webhooks before. */
@@ -105,6 +122,10 @@ async function writeSecretFile(file: string, text: string, nextStep: string, io:
   io.err(`wrote ${file}; ${nextStep}\n`);
 }
 
-function applyStep({ plan }: Preparation, file: string): string {
-  return `now apply it:\n  ${shellCommand(['kubectl', '--context', plan.connection.context, 'apply', '-f', file])}`;
+function applyStep(prepared: Preparation, file: string): string {
+  return `now apply it:\n  ${kubectl(prepared, 'apply', file)}`;
+}
+
+function kubectl({ plan }: Preparation, verb: 'apply' | 'delete', file: string): string {
+  return shellCommand(['kubectl', '--context', plan.connection.context, verb, '-f', file]);
 }

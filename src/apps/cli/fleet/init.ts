@@ -39,13 +39,15 @@ export const init: Verb = defineVerb({
       help: 'where the function runs; by default the store decides',
     },
     ci: { value: 'system', choices: CI_NAMES, help: 'where the workflow runs; by default the Git remote decides' },
-    prefilter: { help: 'let clusters call the function only for requests that a policy objects to or patches' },
+    prefilter: {
+      help: 'write `prefilter: true`, so that the clusters of `connect` get a prefilter too; those of `sync` have one by default',
+    },
     out: {
       value: 'folder',
       help: 'for Flux or Argo CD: sync writes manifests into this folder of the project, and CI pushes them to a branch',
     },
     gitops: {
-      help: 'for production with Flux or Argo CD: --prefilter, and --out with a folder and a branch of its own',
+      help: 'for production with Flux or Argo CD: --out with a folder and a branch of its own',
     },
     name: {
       value: 'name',
@@ -53,9 +55,9 @@ export const init: Verb = defineVerb({
     },
     upgrade: { help: 'bring this version of postern into a project, and merge its templates into your files' },
   },
-  usualFlags: ['context', 'url', 'store', 'platform', 'prefilter', 'gitops'],
+  usualFlags: ['context', 'url', 'store', 'platform', 'gitops'],
   examples: [
-    ['postern init fleet --context prod --prefilter', 'on this machine'],
+    ['postern init fleet --context prod', 'on this machine'],
     ['postern init admission --gitops --store s3://postern-bundles', 'for production on AWS Lambda'],
     [
       'postern init admission --gitops --store r2://<account>/bundles --url https://postern.example.com',

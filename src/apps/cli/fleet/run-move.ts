@@ -8,6 +8,7 @@ import {
   type Intent,
   type MovePlan,
   makeMove,
+  openDenials,
   outdatedFilters,
 } from '#fleet/operations';
 import { StoreError } from '#runtime/bundle';
@@ -36,10 +37,11 @@ export async function runMove(
   const plan = await makeMove(fleet, intent, { isDryRun, allowStale, warn: (text) => io.err(`warning: ${text}\n`) });
   printDiagnostics(plan.diagnostics, io);
   // The move has happened, so a store that fails now must not make the command fail.
-  const outdated = await outdatedFilters(fleet, plan).catch((error: unknown) => {
+  const predicting = Promise.all([outdatedFilters(fleet, plan), openDenials(fleet, plan)]);
+  const [outdated, open] = await predicting.catch((error: unknown): [string[], string[]] => {
     if (!(error instanceof StoreError)) throw error;
     io.err(`cannot tell what an outage would do now; see \`postern status\`: ${error.message}\n`);
-    return [];
+    return [[], []];
   });
   const lines = [
     ...unfinishedRollback(plan, isDryRun),
@@ -48,6 +50,7 @@ export async function runMove(
     ...moveLines(plan, isDryRun),
     ...clusterLines(plan),
     ...group(`an outage still follows the rules from before this change, until ${plan.sync}`, outdated),
+    ...group('gains a Deny binding, but fails open, so an outage of the function admits its violators', open),
     ...(isDryRun ? ['dry run: nothing was published'] : []),
   ];
   const isJson = args.text('output') === 'json';

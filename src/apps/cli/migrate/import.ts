@@ -12,6 +12,7 @@ import {
   loadProject,
   type Project,
   refuseBroken,
+  webhookSettingsOf,
 } from '#fleet/project';
 import {
   type ImportFolder,
@@ -128,7 +129,8 @@ async function importFleet(args: ImportArguments, folder: ImportFolder | undefin
 }
 
 function targetOf(settings: DeclaredCluster, project: Project | undefined): TargetCluster {
-  const { excludedNamespaces, failClosed, prefilter = project?.prefilter, labels } = settings;
+  const { excludedNamespaces, labels } = settings;
+  const { failClosed, prefilter } = webhookSettingsOf(project, settings);
   return { excludedNamespaces, failClosed, prefilter, labels };
 }
 

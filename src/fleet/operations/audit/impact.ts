@@ -7,7 +7,7 @@ import pMap from 'p-map';
 import type { Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { timeSince } from '#engine/values';
-import { deliveryTo } from '#fleet/project';
+import { deliveryTo, webhookSettingsOf } from '#fleet/project';
 import { BundleError, type Cluster, canonicalJson } from '#runtime/bundle';
 import { connectionOf, DEFAULT_OWNER_LABEL, isAudited } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
@@ -151,12 +151,8 @@ async function scanForImpact(
   { name, cluster, ...views }: Transition,
   open: () => Promise<ObjectSource>,
 ): Promise<ClusterImpact> {
-  const {
-    celCosts,
-    provider: declaredProvider,
-    failClosed = false,
-    mutateFirst = fleet.project.mutateFirst ?? false,
-  } = fleet.project.clusters[name] ?? {};
+  const { celCosts, provider: declaredProvider } = fleet.project.clusters[name] ?? {};
+  const { failClosed, mutateFirst } = webhookSettingsOf(fleet.project, fleet.project.clusters[name]);
   const known = connectionOf(name, cluster);
   const loadPolicies = async (kubernetes: string | undefined) => {
     const next = await loadViewPolicies(

@@ -16,7 +16,7 @@ import { generatedIn } from '../objects/hand-written.ts';
 import type { Installed } from '../objects/installed.ts';
 import { actionsOf } from '../objects/objects.ts';
 import { failingOpen, isSuspended } from '../objects/suspend.ts';
-import type { ProbeCause, ProbeResult } from '../observe/probe.ts';
+import type { ProbeCause } from '../observe/probe.ts';
 import type { Plan } from '../plan/plan.ts';
 import { applyNative, pruneNative } from './native-order.ts';
 
@@ -116,11 +116,6 @@ function changesThatNeedProbe(
     ...(keepsWebhooks || holdsScope(routing.facts, needed) ? [] : ['the policies that need new facts']),
     ...changes.settings.filter(({ needsProbe }) => needsProbe).map(({ text }) => text),
   ];
-}
-
-/** Whether a probe through the present webhooks fails too. A function that does not know the token is not down. */
-export function showsOutage(probed: ProbeResult): boolean {
-  return probed.kind === 'failed' && probed.code !== 'not-found';
 }
 
 /** Follows the reason why the probe failed. */

@@ -16,12 +16,13 @@ import { digestOfCopies } from '../installation/native-copies.ts';
 import { canMatchWrite, type ObjectWrite } from '../installation/own-denials.ts';
 import { indexObjects } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, tokenSecretIn } from '../objects/token-secret.ts';
+import { showsOutage } from '../observe/probe.ts';
 import { holdBackObjects, type Plan, renderAgain } from '../plan/plan.ts';
 import type { Preconditions } from '../render/input.ts';
 import { tokenDigest } from '../tokens.ts';
 import { without } from '../without.ts';
 import { withFreshReserve } from './copy-reserve.ts';
-import { DELIVERED_IN_OUTAGE, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
+import { DELIVERED_IN_OUTAGE, outageDelivery, unneededNative } from './loosen.ts';
 import { type DeliveryResult, prepareFunction, probeFromHere } from './prepare.ts';
 import { saveCluster, updateRecord } from './record.ts';
 

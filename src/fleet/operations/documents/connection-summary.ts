@@ -3,6 +3,7 @@
 import type { Cluster } from '#runtime/bundle';
 import { without } from '../without.ts';
 import { type Connection, connectionOf } from './connection.ts';
+import { wasSynced } from './defaults.ts';
 
 export interface ConnectionSummary extends Omit<Connection, 'facts' | 'record'> {
   /** Where the function gets the cluster's facts now, which can differ from the setting `facts`. */
@@ -14,5 +15,15 @@ export interface ConnectionSummary extends Omit<Connection, 'facts' | 'record'> 
  * result, so each field of `Connection` becomes public output unless it is left out here and in the type.
  */
 export function connectionSummary(name: string, cluster: Cluster): ConnectionSummary {
-  return { facts: cluster.facts?.source ?? 'none', ...without(connectionOf(name, cluster), 'facts', 'record') };
+  const summary: ConnectionSummary = {
+    facts: cluster.facts?.source ?? 'none',
+    ...without(connectionOf(name, cluster), 'facts', 'record'),
+  };
+  return hasOwnFailMode(name, cluster) ? without(summary, 'failClosed') : summary;
+}
+
+/** Whether a cluster's webhooks may be hand-written, so that only their own `failurePolicy` tells what an outage does. */
+export function hasOwnFailMode(name: string, cluster: Cluster): boolean {
+  const { record } = connectionOf(name, cluster);
+  return record.handWritten === true && !wasSynced(record);
 }

@@ -13,6 +13,7 @@ import { InputError } from '#engine/diagnostics';
 import { EXACT_VERSIONS, type Labels } from '#engine/kubernetes';
 import { type Read, readBy } from '#engine/schema';
 import { memoFor } from '#engine/values';
+import { OWN_NAMESPACE } from '#engine/webhook';
 import {
   CONNECTION_FIELDS,
   credentialsModeOf,
@@ -24,10 +25,10 @@ import {
   type SyncDelivery,
 } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
+import { without } from '../without.ts';
 import { channelBeforeHolding } from './channels.ts';
 
-/** The namespace of everything that postern runs in a cluster. */
-export const OWN_NAMESPACE = 'postern';
+export { OWN_NAMESPACE };
 
 const REFERENCES = v.array(
   v.object({ apiVersion: v.string(), kind: v.string(), namespace: v.exactOptional(v.string()), name: v.string() }),
@@ -89,6 +90,8 @@ const RECORD = v.object({
   hasSwitchedOrder: v.exactOptional(v.boolean()),
   /** It has had `reports`, so its sender removes those that it finds once that is off. Store format 8. */
   hadReports: v.exactOptional(v.boolean()),
+  /** A plain sync has given it the defaults of `failClosed`, `prefilter` and `mutateFirst` (defaults.ts). */
+  hasDefaults: v.exactOptional(v.boolean()),
   /** A probe through the API server has passed, or the user asked for fail-closed by hand. */
   mayFailClosed: v.exactOptional(v.boolean()),
   /**
@@ -167,13 +170,19 @@ export function declaredIn({ clusters }: Project, name: string): DeclaredCluster
   return Object.hasOwn(clusters, name) ? clusters[name] : undefined;
 }
 
-/** Returns the entry for `postern.yaml` that would keep a connected cluster as it is. Defaults are left out. */
+/**
+ * Returns the entry for `postern.yaml` that would keep a connected cluster's own settings. Defaults are left out, and so
+ * are `prefilter` and `mutateFirst`, which `connect` takes from the project.
+ */
 export function declarationOf(project: Project, name: string, cluster: Cluster): DeclaredCluster {
-  const { isRotating: _, record: __, provider, facts, ...rest } = connectionOf(name, cluster);
+  const { provider, facts, failClosed, ...stored } = connectionOf(name, cluster);
+  const rest = without(stored, 'isRotating', 'record', 'prefilter', 'mutateFirst');
+  const isOwnChoice = failClosed === false || (failClosed && project.clusterDefaults?.failClosed === false);
   const celCosts = EXACT_VERSIONS.find((version) => version === cluster.celCosts);
   const channel = channelBeforeHolding(cluster.channel);
   return {
     ...rest,
+    ...(isOwnChoice && { failClosed }),
     ...(provider === 'self-managed' ? {} : { provider }),
     ...(facts === 'live' ? {} : { facts }),
     ...(channel === project.channel ? {} : { channel }),

@@ -34,10 +34,10 @@ export interface Health extends OutageRisks {
    * Whether some webhook in the cluster fails closed. Absent if the webhooks were not read. status.ts relies on that,
    * to tell whether the cluster was reached.
    */
-  readonly failClosed?: boolean;
-  /** What an outage would do. Present if the cluster's routing has a prefilter. */
+  readonly failClosed?: boolean | undefined;
+  /** What an outage would do. Present if the cluster's routing has a prefilter, or fails closed. */
   readonly outage?: ClusterOutage;
-  /** How to update the prefilter of an enforcing cluster, if that was made for other rules or exceptions. */
+  /** How to update the webhooks of an enforcing cluster, if they were made for other rules or exceptions. */
   readonly fix?: string;
   /** Set after `postern suspend`. The state is `failing`. */
   readonly suspended?: true;

@@ -9,8 +9,8 @@ import { readClusters } from '../documents/clusters.ts';
 import { type Fleet, urlOf } from '../fleet.ts';
 import { deliverFix, deliveryFor, syncCommand } from '../hints.ts';
 import { CERTIFICATE_FIX, isUntrustedCertificate } from '../observe/call-failure.ts';
+import { functionOutage } from '../observe/function-outage.ts';
 import { CheckSkipped, type HealthCheck, rejectedCheck } from './checks.ts';
-import { functionOutage } from './running.ts';
 
 const REACH_FIX = 'check that the function runs, and that `url` in postern.yaml is its address';
 const CLOCK_FIX = 'set the clock of this machine, or of the one that made the certificate';

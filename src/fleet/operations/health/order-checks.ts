@@ -6,6 +6,7 @@
 import { oneLine, someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
 import { viewOf } from '#engine/policy';
+import { webhookSettingsOf } from '#fleet/project';
 import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
 import { allWebhooks, earlyConfigurations } from '../objects/installed.ts';
@@ -37,7 +38,7 @@ export async function orderChecks(
       skippedCheck('which webhooks mutate before postern', reported ? 'a sender of this release' : 'the cluster'),
     ];
 
-  const { mutateFirst = fleet.project.mutateFirst } = fleet.project.clusters[state.name] ?? {};
+  const { mutateFirst } = webhookSettingsOf(fleet.project, fleet.project.clusters[state.name]);
   return [
     ...earlierWebhooks(neighbours, installed, mutateFirst).map((text) => warningCheck('order', text)),
     ...(seesFreshSidecars(neighbours, installed) ? await limitRangeChecks(fleet, state, client) : []),

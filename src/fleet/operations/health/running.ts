@@ -1,6 +1,5 @@
 /** What the function says about the clusters that it serves. */
 
-import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, parseJson, stringAt, valueAt } from '#engine/values';
 import type { FailedCall } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
@@ -41,20 +40,6 @@ export async function readFunctionStatus({ project, statusToken: token, call }: 
     const rows = Object.keys(clusters).map((name) => [name, readRunning(objectAt(clusters, name) ?? {})] as const);
     return { kind: 'answered', clusters: new Map(rows) };
   } catch (error) {
-    return failed(`${project.url} does not answer: ${describeCallFailure(error)}`);
-  }
-}
-
-/** Why the function does not answer; `undefined` when it does, and when this machine cannot ask. It needs no token. */
-export async function functionOutage({ project, call }: Fleet): Promise<FailedCall | undefined> {
-  try {
-    const { status } = await call('/healthz');
-    // The front end of Cloud Run answers that path itself, with 404. Functions of store format 1 have only that one.
-    if (status === 200 || (status === 404 && (await call('/formats')).status === 200)) return undefined;
-    return failed(`${project.url}/healthz answers ${status}`);
-  } catch (error) {
-    // This machine could not even try, for example because the project has no `url`.
-    if (error instanceof InputError) return undefined;
     return failed(`${project.url} does not answer: ${describeCallFailure(error)}`);
   }
 }

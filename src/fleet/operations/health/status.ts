@@ -16,13 +16,14 @@ import { type Channel, type Cluster, isCanary, isInEffect, type PolicySuspension
 import { unlessLost } from '../bundles/archive.ts';
 import { relevantChannelNames } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
-import { type ConnectionSummary, connectionSummary } from '../documents/connection-summary.ts';
+import { type ConnectionSummary, connectionSummary, hasOwnFailMode } from '../documents/connection-summary.ts';
 import { askFunction, type FunctionAnswer } from '../documents/deployed.ts';
 import { readClustersWithLeaked } from '../documents/leaked-clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isExportSuspended } from '../gitops/suspend.ts';
 import { deliveryFor, mayHaveHandWritten, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
 import { olderPodsProblem } from '../pods/older-peers.ts';
+import { functionOutage } from '../observe/function-outage.ts';
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
@@ -31,7 +32,7 @@ import { lastRouting, readState } from '../state/read-state.ts';
 import { without } from '../without.ts';
 import { type Health, healthOf } from './cluster-health.ts';
 import { missingParams } from './missing-params.ts';
-import { functionOutage, type RunningCluster, readFunctionStatus } from './running.ts';
+import { type RunningCluster, readFunctionStatus } from './running.ts';
 
 export interface FleetStatus {
   readonly channels: Readonly<Record<string, Channel | { readonly problem: string }>>;
@@ -293,8 +294,13 @@ function unanswered(
     : { unanswered: true };
 }
 
-/** Whether a cluster whose webhooks were not read fails closed: by its last routing, or else by its connection. */
-async function lastFailMode({ archive }: Fleet, name: string, cluster: Cluster): Promise<boolean> {
+/**
+ * Whether a cluster whose webhooks were not read fails closed: by its last routing, or else by its connection. Unknown
+ * for hand-written ones.
+ */
+async function lastFailMode({ archive }: Fleet, name: string, cluster: Cluster): Promise<boolean | undefined> {
+  if (hasOwnFailMode(name, cluster)) return undefined;
+
   const id = lastRouting(name, cluster);
   const routing = id === undefined ? undefined : await unlessLost(archive.routing(id));
   const { failClosed = false } = connectionOf(name, cluster);

@@ -1,6 +1,6 @@
 /**
- * Predicts what an outage of the function does to a cluster with a prefilter. A cluster without a prefilter needs no
- * prediction: its setting `failClosed` decides whether requests are refused or admitted.
+ * Predicts what an outage of the function does to a cluster. One that has neither a prefilter nor `failClosed` needs no
+ * prediction: it admits all requests.
  */
 
 import { someOf } from '#authoring/output';
@@ -22,7 +22,7 @@ export interface ClusterOutage extends Outage {
 
 const outages = memoFor<Outage>();
 
-/** Predicts an outage under the routing of `served`. Empty without a prefilter, or if the routing or bundle is lost. */
+/** Predicts an outage under the routing of `served`. Empty if that refuses nothing, or if it or the bundle is lost. */
 export async function outageIn(
   fleet: Fleet,
   name: string,
@@ -30,7 +30,8 @@ export async function outageIn(
   served: View & { readonly routing: string },
 ): Promise<{ readonly outage?: ClusterOutage }> {
   const routing = await unlessLost(fleet.archive.routing(served.routing));
-  const compiled = routing?.prefilter && (await unlessLost(fleet.archive.policies(served.digest)));
+  const compiled =
+    (routing?.prefilter || routing?.failClosed) && (await unlessLost(fleet.archive.policies(served.digest)));
   if (!routing || !compiled) return {};
 
   const { policies } = await wantedNativeCopies(fleet, name, cluster, served);
@@ -58,7 +59,7 @@ function summarizeOutage({ refusesViolators, refusesAll, skips, outdated, widene
 
   const refused = [
     ...clause('refuses violators of', refusesViolators),
-    ...clause('refuses compliant requests too for', refusesAll),
+    ...clause('can refuse compliant requests too for', refusesAll),
   ];
 
   // A binding whose rules have changed is in both lists.

@@ -2,11 +2,13 @@
 
 import type { ClusterClient } from '#cluster-client';
 import { minorOf } from '#engine/kubernetes';
+import { webhookSettingsOf } from '#fleet/project';
 import type { Cluster, LiveFacts } from '#runtime/bundle';
 import { joinScopes } from '#runtime/facts';
 import { unlessLost } from '../bundles/archive.ts';
 import type { FleetRouting } from '../bundles/routings.ts';
 import { connectionOf } from '../documents/connection.ts';
+import { defaultsForSync } from '../documents/defaults.ts';
 import type { Fleet } from '../fleet.ts';
 import { type Exported, FACTS, sharedObjectsIn } from '../gitops/folder.ts';
 import { type Installed, installedAmong, installedIn } from '../objects/installed.ts';
@@ -70,7 +72,7 @@ export async function observeWithAccess(
  */
 export async function observeWithoutAccess(
   fleet: Fleet,
-  { name, settings }: ClusterRequest,
+  { name, settings, isIncident = false }: ClusterRequest,
   before: Cluster | undefined,
   exported: Exported,
 ): Promise<ClusterKnowledge> {
@@ -90,9 +92,12 @@ export async function observeWithoutAccess(
 
   // A machine with a context for the cluster can stand in for a sender. It is only asked when something waits for the
   // answer.
-  const client = fleet.cluster(settings.context ?? name);
-  const needsProof = settings.failClosed && !settings.failClosedWithoutProof && !record.mayFailClosed;
-  const probed = needsProof && !isReported ? await probeCluster(client, 'installed') : bySender?.probed;
+  const context = settings.context ?? name;
+  const client = fleet.cluster(context);
+  const { failClosed } = webhookSettingsOf(fleet.project, settings, defaultsForSync(name, before, isIncident).values);
+  const needsProof = failClosed && !settings.failClosedWithoutProof && !record.mayFailClosed;
+  const asksCluster = needsProof && !isReported && !(await fleet.lacksContext(context));
+  const probed = asksCluster ? await probeCluster(client, 'installed') : bySender?.probed;
   // A report has `facts` only to say what is wrong with them.
   const isPassed = probed?.kind === 'answered' && probed.report.cluster === name && probed.report.facts === undefined;
 
@@ -104,12 +109,12 @@ export async function observeWithoutAccess(
     observed: { ...stored, ...bySender, ...withoutReport },
     presentCopy,
     // `isProved` is only for a new proof. render/connection.ts itself accepts a recorded or waived one.
-    given: { ...given, isProved: Boolean(needsProof && isPassed), facts: providedFacts(fleet, name, before, stored) },
+    given: { ...given, isProved: needsProof && isPassed, facts: providedFacts(fleet, name, before, stored) },
   };
 }
 
 /**
- * Observes a cluster for `--without-cluster`. As with any `connect`, a user who asks to fail closed needs no proof.
+ * Observes a cluster for `--without-cluster`. As with any `connect`, webhooks that fail closed need no proof.
  * Rejects with `StoreError` when the store does not answer.
  */
 export async function observeStoreOnly(

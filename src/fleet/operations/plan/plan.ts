@@ -24,6 +24,7 @@ import { findOriginals } from '../objects/originals.ts';
 import type { ClusterRequest, PublishedState, RenderInput } from '../render/input.ts';
 import { roleNamespaces } from '../render/namespace-roles.ts';
 import { conditionWarnings } from './condition-warnings.ts';
+import { chooseDefaults } from './defaults.ts';
 import { findDeniedObjects } from './denied-objects.ts';
 import { refuseEditedCredentials, revertWarnings } from './edited-credentials.ts';
 import { type ClusterKnowledge, observeStoreOnly, observeWithAccess, observeWithoutAccess } from './observation.ts';
@@ -234,17 +235,21 @@ async function inputOf(
   request: ClusterRequest,
   documents: Pick<PublishedState, 'before' | 'last'>,
   channel: Channel,
-  { observed, given, presentCopy }: ClusterKnowledge,
+  known: ClusterKnowledge,
   isDryRun: boolean,
 ): Promise<RenderInput> {
+  const { observed, given, presentCopy } = known;
+  const published = await readPublished(fleet, request, documents, channel, observed.installed?.routings);
+  const secrets = await secretsFor(fleet, request, documents.last, observed, isDryRun);
   return {
     request,
     project: fleet.project,
     observed,
     given,
     presentCopy,
-    published: await readPublished(fleet, request, documents, channel, observed.installed?.routings),
-    secrets: await secretsFor(fleet, request, documents.last, observed, isDryRun),
+    published,
+    secrets,
+    defaults: await chooseDefaults(fleet, request, documents.before, known, secrets),
     certificate: await fleet.certificate(),
     now: fleet.now(),
     makeRouting: fleet.archive.makeRouting,

@@ -1,5 +1,5 @@
 /**
- * Finds the clusters whose prefilter is out of date after a publish, promotion or rollback. Such a move changes what
+ * Finds the clusters whose closed webhooks are out of date after a publish, promotion or rollback. Such a move changes what
  * the function decides, but only a sync changes the webhooks. Until then, an outage refuses requests by the old rules.
  */
 import { pinFor } from '#runtime/bundle';
@@ -9,7 +9,7 @@ import { outageIn } from '../installation/outage.ts';
 import type { MovePlan } from './move.ts';
 
 /**
- * Returns the clusters of the move's channel whose newest prefilter was made for other rules or exceptions. Pending
+ * Returns the clusters of the move's channel whose newest webhooks were made for other rules or exceptions. Pending
  * clusters are left out, because the user is told to sync those anyway. Rejects with `StoreError`.
  */
 export async function outdatedFilters(

@@ -4,7 +4,15 @@
  */
 
 import type { Labels } from '#engine/kubernetes';
-import { CONNECTION_FIELDS, type DeclaredCluster, isWithoutCluster, type Project, portablePath } from '#fleet/project';
+import {
+  CONNECTION_FIELDS,
+  type DeclaredCluster,
+  isWithoutCluster,
+  type Project,
+  portablePath,
+  type WebhookSettings,
+  webhookSettingsOf,
+} from '#fleet/project';
 import { type ClusterRecord, type Connection, connectionOf, isAudited } from '../documents/connection.ts';
 import { handWrittenIn } from '../objects/hand-written.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
@@ -23,27 +31,27 @@ type StoredSettings = Pick<DeclaredCluster, keyof typeof CONNECTION_FIELDS>;
  * If the API server cannot reach the function, webhooks that fail closed refuse every request. So the setting needs a
  * proof that it can, and three values take part:
  *
- * - `failClosed` in postern.yaml is what the user asks for.
+ * - `failClosed` in postern.yaml, or its default, is what the user asks for.
  * - `record.mayFailClosed` remembers the proof, so that it is needed only once.
  * - `failClosed` of the stored connection is what the webhooks do: it is set if it is asked for and has a proof.
  */
 export function nextConnection(input: RenderInput, { isRotating }: AcceptedCredentials): Connection {
-  const { request, project, published, observed } = input;
+  const { request, project, published, observed, defaults } = input;
   const { name, settings } = request;
   const last = connectionOf(name, published.last);
   const known = { ...last, provider: observed.provider ?? last.provider };
-  const declared = declaredConnection(project, name, settings, known, published.wanted.labels);
+  const declared = declaredConnection(project, name, settings, known, published.wanted.labels, defaults.values);
 
   const ordered = waitsForNativeCopies(input) ? without(declared, 'mutateFirst') : declared;
-  const effective = failsClosedNow(input, declared)
-    ? without(ordered, 'record')
-    : without(ordered, 'record', 'failClosed');
+  const waitsForProof = declared.failClosed === true && !failsClosedNow(input, declared);
+  const effective = waitsForProof ? without(ordered, 'record', 'failClosed') : without(ordered, 'record');
 
   return {
     ...effective,
     ...(isRotating && { isRotating }),
     record: {
       ...nextRecord(input, known.record),
+      ...(defaults.kind === 'sync' && { hasDefaults: true }),
       ...(recordsProof(input, declared) && { mayFailClosed: true }),
       ...(isSwitchingOrder(input, declared) && { hasSwitchedOrder: true }),
     },
@@ -51,7 +59,7 @@ export function nextConnection(input: RenderInput, { isRotating }: AcceptedCrede
 }
 
 /**
- * Builds the connection that a cluster's `settings` ask for, with the project's defaults. The record comes from
+ * Builds the connection that a cluster's `settings` ask for, with the project's and then `defaults`. The record comes from
  * `known`, and so do `provider` and `facts` unless the settings have them.
  */
 export function declaredConnection(
@@ -60,18 +68,14 @@ export function declaredConnection(
   settings: DeclaredCluster,
   known: Connection,
   labels: Labels,
+  defaults: WebhookSettings,
 ): Connection {
   const stored: StoredSettings = Object.fromEntries(
     Object.entries(settings).filter(([field]) => field in CONNECTION_FIELDS),
   );
-  const {
-    labels: _,
-    failClosed,
-    prefilter = project.prefilter,
-    mutateFirst = project.mutateFirst,
-    timeoutSeconds = project.timeoutSeconds,
-    ...otherSettings
-  } = stored;
+  const { failClosed, prefilter, mutateFirst } = webhookSettingsOf(project, settings, defaults);
+  const { timeoutSeconds = project.timeoutSeconds } = settings;
+  const otherSettings = without(stored, 'labels', 'failClosed', 'prefilter', 'mutateFirst', 'timeoutSeconds');
 
   return {
     provider: known.provider,
@@ -81,7 +85,8 @@ export function declaredConnection(
     // The copy has no unsealing key, and so cannot open the credentials for live facts.
     ...(settings.localCopy && { service: LOCAL_SERVICE, facts: 'snapshot' }),
     ...(!isSameLabels(labels, {}) && { labels }),
-    ...(failClosed && { failClosed }),
+    // A `false` that the user has chosen is stored, so that the next `connect` remembers `--fail-open`.
+    ...((failClosed || settings.failClosed === false) && { failClosed }),
     ...(prefilter && { prefilter }),
     ...(mutateFirst && { mutateFirst }),
     ...(timeoutSeconds !== undefined && { timeoutSeconds }),
@@ -106,8 +111,8 @@ function hasProof({ request, published: { before, last }, given }: RenderInput):
 
 /** Whether the next record gets `mayFailClosed` now. A record that has it keeps it in any case. */
 function recordsProof(input: RenderInput, declared: Connection): boolean {
-  // With `connect`, the user has asked for webhooks that can refuse requests, and applies them.
-  if (input.request.delivery.kind === 'by-hand') return Boolean(declared.failClosed || declared.prefilter);
+  // With `connect`, the user applies the webhooks. That stands for a proof only if they have asked to fail closed.
+  if (input.request.delivery.kind === 'by-hand') return input.request.settings.failClosed === true;
 
   // A sync that applies the objects records the proof later, after its probe (deliver/apply.ts).
   return input.given.isExport && failsClosedNow(input, declared);

@@ -4,12 +4,13 @@
  */
 
 import { clusterWarnings } from '#compiler/compile';
+import { closingView } from '#compiler/webhook';
 import { type Diagnostic, InputError } from '#engine/diagnostics';
 import { minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { isExcluded } from '#engine/webhook';
 import { type FactsMode, isAddress } from '#fleet/project';
-import { isSecret } from '#runtime/facts';
+import { isSecret, scopeOf } from '#runtime/facts';
 import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
 import type { Connection } from '../documents/connection.ts';
 import { providedScope } from '../facts/send.ts';
@@ -19,8 +20,9 @@ import { olderPodsProblem } from '../pods/older-peers.ts';
 import { refuseConflicts } from '../rollout/views.ts';
 import { accessWarnings } from './access-warnings.ts';
 import { aksAutomaticWarnings } from './aks-automatic.ts';
+import { defaultWarnings, waitsForProbeWarning } from './default-warnings.ts';
 import { handWrittenWarnings } from './hand-written-warnings.ts';
-import type { RenderInput } from './input.ts';
+import { type RenderInput, wantedSettings } from './input.ts';
 import { inversionWarnings, lateSelectorWarnings, switchWarning } from './mutation-order.ts';
 import { unseenNamespaceWarning } from './namespace-roles.ts';
 import { patchWarnings } from './patch-warnings.ts';
@@ -65,7 +67,8 @@ export function refuseOldVersion(name: string, kubernetes: string | undefined): 
  * Whether bindings name Secrets as params although the cluster does not allow that. Throws `InputError` instead where
  * the webhooks would refuse requests, or would be applied without a person who reads the warning.
  */
-export function lacksSecretParams({ request, project }: RenderInput, { facts }: FleetRouting): boolean {
+export function lacksSecretParams(input: RenderInput, { facts }: FleetRouting): boolean {
+  const { request, project } = input;
   const { name, settings, delivery } = request;
   if (!facts.params.some(isSecret) || (settings.secretParams && project.sealingKey !== undefined)) return false;
   if (settings.secretParams)
@@ -74,8 +77,14 @@ export function lacksSecretParams({ request, project }: RenderInput, { facts }: 
     );
 
   const { message, help } = secretsWarning(name);
-  if (settings.failClosed || delivery.kind !== 'by-hand') throw new InputError(`${message}: ${help}`);
+  const refusesRequests = settings.failClosed || (wantedSettings(input).failClosed && enforcesWithSecret(input));
+  if (refusesRequests || delivery.kind !== 'by-hand') throw new InputError(`${message}: ${help}`);
   return true;
+}
+
+/** Whether a binding that fails closed has a Secret as its param. */
+function enforcesWithSecret({ published: { wanted } }: RenderInput): boolean {
+  return scopeOf(closingView(viewOf(wanted.compiled, wanted))).params.some(isSecret);
 }
 
 /** Collects the warnings about a rendered cluster. `made` is its newest routing. */
@@ -90,6 +99,8 @@ export function renderingWarnings(
   const isByHand = request.delivery.kind === 'by-hand';
 
   return [
+    ...defaultWarnings(input),
+    ...(wanted.lacksProof && wanted.obstacle === undefined ? [waitsForProbeWarning(connection)] : []),
     ...made.diagnostics,
     ...handWrittenWarnings(input, wanted),
     ...patchWarnings(made.routing, view, nativeCopies.policies, connection, input.testedObjects),
@@ -114,11 +125,12 @@ export function renderingWarnings(
 
 /** Warns of namespaces that cannot get their Role yet and, for a cluster with snapshots, of the limits of those. */
 function factsWarnings(
-  { request, published, observed }: RenderInput,
+  input: RenderInput,
   { connection, document, facts }: Omit<WantedState, 'diagnostics'>,
   routing: FleetRouting,
   view: CompiledPolicies,
 ): readonly Diagnostic[] {
+  const { request, published, observed } = input;
   const namespaceWarnings = facts.unseenNamespaces.map(unseenNamespaceWarning);
   if (facts.source !== 'snapshot') return namespaceWarnings;
 
@@ -129,7 +141,7 @@ function factsWarnings(
     ...namespaceWarnings,
     ...podLookupWarning(providedScope(document.routings ?? []), view),
     ...usageWarning(observed),
-    ...(request.settings.failClosed && isNewRouting ? noNodeWarning(view) : []),
+    ...(wantedSettings(input).failClosed && isNewRouting ? noNodeWarning(view) : []),
   ];
 }
 
@@ -225,7 +237,7 @@ function kubeSystemWarning({ excludedNamespaces, failClosed, prefilter }: Connec
   if (!excludedNamespaces || isExcluded(excludedNamespaces, 'kube-system')) return [];
   const effect =
     failClosed || prefilter
-      ? 'the cluster cannot repair itself while the function is down'
+      ? 'an outage can refuse its Pods, and the cluster cannot repair itself then'
       : 'policies apply to its Pods';
   return [
     {

@@ -3,11 +3,18 @@
 import type { TestText } from '#authoring/simulate/samples';
 import type { Labels } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import type { ClusterMode, DeclaredCluster, Project } from '#fleet/project';
+import {
+  type ClusterMode,
+  type DeclaredCluster,
+  type Project,
+  type WebhookSettings,
+  webhookSettingsOf,
+} from '#fleet/project';
 import type { Channel, Cluster, ClusterRouting } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
 import type { LoadedView, MakeRouting } from '../bundles/archive.ts';
 import type { FleetRouting } from '../bundles/routings.ts';
+import type { Defaults } from '../documents/defaults.ts';
 import type { ObjectWrite } from '../installation/own-denials.ts';
 import type { Installed } from '../objects/installed.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -25,6 +32,7 @@ export interface RenderInput {
   /** The new reserve that a delivery has made to replace `presentCopy`. */
   readonly freshReserve?: CopyReserve;
   readonly given: Preconditions;
+  readonly defaults: Defaults;
   readonly secrets: Secrets;
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -34,12 +42,19 @@ export interface RenderInput {
   readonly skipsFilters?: true;
 }
 
+/** Returns the settings that a cluster should get. Its connection lacks those that have to wait. */
+export function wantedSettings({ project, request, defaults }: RenderInput): WebhookSettings {
+  return webhookSettingsOf(project, request.settings, defaults.values);
+}
+
 /** What the user asks for. The mode is from `modeOf`, for these settings. */
 export interface ClusterRequest extends ClusterMode {
   readonly name: string;
   readonly settings: DeclaredCluster;
   /** Makes a new token. */
   readonly rotates?: boolean;
+  /** The command is one for incidents, so it gives the cluster no new default (documents/defaults.ts). */
+  readonly isIncident?: boolean;
   /** `connect -o json`: the user writes the webhooks by hand. */
   readonly asksForUrls?: boolean;
   /** Replaces the webhooks of another project. */

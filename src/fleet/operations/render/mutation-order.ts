@@ -19,7 +19,7 @@ import { groupsOf } from '#engine/values';
 import { type Connection, connectionOf } from '../documents/connection.ts';
 import { earlyConfigurations, hasBothNames, mutatingName } from '../objects/installed.ts';
 import { ORDER_PAGE } from '../objects/neighbours.ts';
-import type { RenderInput } from './input.ts';
+import { type RenderInput, wantedSettings } from './input.ts';
 
 /** Whether the cluster, or the last export, has webhooks under the name that `connection` does not use. */
 function hasOtherName({ observed, given }: RenderInput, { mutateFirst }: Connection): boolean {
@@ -41,8 +41,9 @@ export function isSwitchingOrder(input: RenderInput, connection: Connection): bo
  * Flux tries all files as a dry run before it applies any. If a native copy denied `0-postern`, the new copy that
  * allows it would never arrive. So that copy goes first, in an export of its own.
  */
-export function waitsForNativeCopies({ request, project, published, observed, given }: RenderInput): boolean {
-  const isWanted = request.settings.mutateFirst ?? project.mutateFirst;
+export function waitsForNativeCopies(input: RenderInput): boolean {
+  const { request, published, observed, given } = input;
+  const isWanted = wantedSettings(input).mutateFirst;
   // Only an export has to wait, because Flux or Argo CD applies the objects later. A sync with access
   // applies the native copies first by itself (deliver/apply.ts).
   if (!isWanted || !given.isExport || connectionOf(request.name, published.before).mutateFirst) return false;

@@ -3,18 +3,20 @@
 import { type DenyCount, denyBindingsIn, timeoutWarnings } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import { viewOf } from '#engine/policy';
+import { webhookSettingsOf } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
-import { connectionOf } from '../documents/connection.ts';
+import { connectionOf, declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { wantedNativeCopies } from '../installation/native-copies.ts';
+import { waitsForProbeWarning } from './default-warnings.ts';
 import { patchWarnings } from './patch-warnings.ts';
 
 /** These fields become part of a cluster in `status -o json`, so they must keep their names. */
 export interface OutageRisks {
   /** Absent for a cluster without `Deny` bindings. */
   readonly denyBindings?: DenyCount;
-  /** The warnings about timeouts and patches, as the plan has them. Absent if there is none. */
+  /** The warnings about a missing probe, timeouts and patches, as the plan has them. Absent if there is none. */
   readonly outageWarnings?: readonly Diagnostic[];
 }
 
@@ -36,9 +38,19 @@ export async function outageRisksIn(
   const view = viewOf(compiled, { ...served, cluster: name, now: fleet.now() });
   const denyBindings = denyBindingsIn(routing, view, native);
   const outageWarnings = [
+    ...(waitsForProbe(fleet, name, cluster) ? [waitsForProbeWarning(connectionOf(name, cluster))] : []),
     ...timeoutWarnings(routing),
     ...patchWarnings(routing, view, native, connectionOf(name, cluster), await fleet.testedObjects?.()),
   ];
 
   return { ...(denyBindings.total > 0 && { denyBindings }), ...(outageWarnings.length > 0 && { outageWarnings }) };
+}
+
+/** Whether a cluster should fail closed, and its last export has left it open for lack of a probe. */
+function waitsForProbe({ project }: Fleet, name: string, cluster: Cluster): boolean {
+  const { failClosed, record } = connectionOf(name, cluster);
+  const settings = declaredIn(project, name);
+  const isLeftOpen =
+    failClosed === undefined && record.out !== undefined && record.hasDefaults && !record.mayFailClosed;
+  return Boolean(isLeftOpen && settings && webhookSettingsOf(project, settings).failClosed);
 }

@@ -4,6 +4,7 @@
  */
 
 import { referenceOf, referenceText } from '#cluster-client';
+import { PREFILTER_SINCE } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
@@ -37,8 +38,11 @@ import { type ClusterRoutings, coveredPrevious, routingsOf, withoutFilters } fro
 import { type Stage, stageOf } from './stages.ts';
 import type { WantedFacts, WantedState } from './wanted.ts';
 
-/** The fallback when a cluster's version is unknown: webhooks for this version are valid in all later ones. */
-const ASSUMED_VERSION = '1.29';
+/**
+ * The fallbacks when a cluster's version is unknown: the first versions with match conditions, and with a prefilter.
+ * Webhooks for a version are valid in all later ones.
+ */
+const ASSUMED_VERSIONS = { unfiltered: '1.29', filtered: `1.${PREFILTER_SINCE}` };
 
 /**
  * Computes all that a cluster should have after this sync. Throws `InputError` if a guard refuses.
@@ -55,7 +59,7 @@ export function renderCluster(input: RenderInput): WantedState {
   // Choose the credentials, the routing and the Pods. `made` is the newest routing, with its id.
   const credentials = renderCredentials(input);
   const next = nextConnection(input, credentials);
-  const version = kubernetes ?? ASSUMED_VERSION;
+  const version = kubernetes ?? (next.prefilter ? ASSUMED_VERSIONS.filtered : ASSUMED_VERSIONS.unfiltered);
   const hasSender = getsSender(input, next, credentials, version);
   const design = designOf(input, hasSender ? withSender(next) : next, credentials, version);
   const { made, retired } = design;

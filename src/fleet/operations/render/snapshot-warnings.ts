@@ -2,6 +2,7 @@
 import { storedRules } from '#authoring/check';
 import { someOf } from '#authoring/output';
 import { couldMatch } from '#authoring/simulate';
+import { closingView } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { isEmptyScope, scopeOf } from '#runtime/facts';
@@ -19,13 +20,11 @@ export function usageWarning({ snapshot }: Observation): readonly Diagnostic[] {
  * no sender runs, so the facts grow old. The sender needs a ready node, and a node needs its network plugin, whose Pod
  * such a policy then refuses.
  */
-export function noNodeWarning(view: CompiledPolicies): readonly Diagnostic[] {
-  const denying = view.validating.filter(({ bindings }) =>
-    bindings.some((binding) => binding.validationActions.includes('Deny')),
-  );
+export function noNodeWarning(wholeView: CompiledPolicies): readonly Diagnostic[] {
+  const view = closingView(wholeView);
   // Each policy is tested in a view that has no other.
   const names = [
-    ...denying.filter((policy) => needsFactsForPods({ ...view, validating: [policy], mutating: [] })),
+    ...view.validating.filter((policy) => needsFactsForPods({ ...view, validating: [policy], mutating: [] })),
     ...view.mutating.filter((policy) => needsFactsForPods({ ...view, validating: [], mutating: [policy] })),
   ].map(({ name }) => name);
   if (names.length === 0) return [];

@@ -12,7 +12,7 @@ import { FACTS } from '../gitops/folder.ts';
 import { NO_SENDER_FIX } from '../hints.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { AcceptedCredentials } from './credentials.ts';
-import type { Preconditions, RenderInput } from './input.ts';
+import { type Preconditions, type RenderInput, wantedSettings } from './input.ts';
 import { copyStageOf } from './local-copy.ts';
 import { waitsForNativeCopies } from './mutation-order.ts';
 
@@ -24,6 +24,8 @@ export interface Stage {
   readonly waitsFor: readonly string[];
   /** The function does not have the facts of the new webhooks yet. */
   readonly lacksFacts: boolean;
+  /** The webhooks fail open until a probe has passed. */
+  readonly lacksProof: boolean;
   /** The files keep the webhooks of the last export until the function has those facts. */
   readonly keepsWebhooks: boolean;
   /** Why no later sync can finish the change. The rest is delivered, and the cluster then fails with this reason. */
@@ -43,7 +45,7 @@ export function stageOf(
   const needed = providedScope([{ facts }], connection.secretParams);
   const lacksFacts = !isEmptyScope(needed) && !isProvided(input, id, needed);
   // `nextConnection` leaves `failClosed` out until a probe has passed.
-  const lacksProof = request.settings.failClosed === true && !connection.failClosed;
+  const lacksProof = wantedSettings(input).failClosed && !connection.failClosed;
 
   const waitsFor = [
     lacksFacts && factsText(input, connection, credentials),
@@ -56,9 +58,11 @@ export function stageOf(
   return {
     waitsFor: waitsFor.filter((text) => typeof text === 'string'),
     lacksFacts,
+    lacksProof,
     keepsWebhooks: lacksFacts && arePresentWebhooksSafer(given, needed),
+    // A default must not fail a sync.
     obstacle:
-      lacksProof && !connection.sender
+      lacksProof && !connection.sender && request.settings.failClosed === true
         ? `${NEEDS_PROOF}, and nothing probes it: set \`sender: true\` or \`failClosedWithoutProof: true\``
         : undefined,
   };

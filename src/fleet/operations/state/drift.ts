@@ -7,13 +7,14 @@
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import { DEFAULT_TIMEOUT_SECONDS, type Provider } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
-import { credentialsModeOf, type DeclaredCluster, type Project } from '#fleet/project';
+import { credentialsModeOf, type DeclaredCluster, type Project, storedWebhookSettings } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import type { LoadedView } from '../bundles/archive.ts';
 import type { FleetRouting } from '../bundles/routings.ts';
 import { ownedWebhooks, wantedWebhooks } from '../diff/diff.ts';
 import { declaredChanges } from '../diff/settings.ts';
 import { connectionOf, declarationOf, declaredIn } from '../documents/connection.ts';
+import { expectedDefaults } from '../documents/defaults.ts';
 import { nativeCopiesAt } from '../installation/native-copies.ts';
 import {
   configurationAsJson,
@@ -60,7 +61,8 @@ export interface DriftInput {
 export function driftOf(input: DriftInput): Drift {
   const { project, name, cluster, wanted, routing, installed, natives } = input;
   const settings = declaredIn(project, name) ?? presentSettings(project, name, cluster);
-  const connection = declaredConnection(project, name, settings, connectionOf(name, cluster), wanted.labels);
+  const defaults = expectedDefaults(name, cluster);
+  const connection = declaredConnection(project, name, settings, connectionOf(name, cluster), wanted.labels, defaults);
   const kubernetes = input.kubernetes ?? settings.kubernetes ?? cluster.kubernetes;
 
   // Build the configurations that the cluster's routing and token should give.
@@ -134,8 +136,7 @@ function withoutAddress(edit: WebhookEdit): WebhookEdit {
 /** Returns the settings of a cluster that postern.yaml does not declare. It does not follow the project's defaults. */
 function presentSettings(project: Project, name: string, cluster: Cluster): DeclaredCluster {
   return {
-    prefilter: false,
-    mutateFirst: false,
+    ...storedWebhookSettings(connectionOf(name, cluster)),
     timeoutSeconds: DEFAULT_TIMEOUT_SECONDS,
     ...declarationOf(project, name, cluster),
   };

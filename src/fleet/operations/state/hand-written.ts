@@ -49,6 +49,6 @@ export function leftConfigurationsProblem({ name, cluster, observed }: ObservedC
   if (left.length === 0) return undefined;
 
   const caution =
-    failsClosed(left) && !failClosed ? '. To keep their `failurePolicy: Fail`, first sync with `failClosed: true`' : '';
+    failsClosed(left) && !failClosed ? '. To keep their `failurePolicy: Fail`, first let the cluster fail closed' : '';
   return `hand-written webhooks call the function beside the generated ones, so policies run twice: remove them from ${configurationNames(left)}${caution}`;
 }

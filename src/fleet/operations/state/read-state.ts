@@ -10,6 +10,7 @@ import { PROBE_FORMAT } from '#runtime/admission';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
 import { readRetired } from '#runtime/serve';
 import { connectionOf, declaredIn, lastDeliveryOf } from '../documents/connection.ts';
+import { hasOwnFailMode } from '../documents/connection-summary.ts';
 import type { FunctionAnswer } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
@@ -293,7 +294,7 @@ async function installedOutage(
   installed: Installed | undefined,
 ): Promise<Pick<ObservedClusterState, 'outage' | 'risks'>> {
   const routing = installed ? installed.routings.at(-1) : lastRouting(name, cluster);
-  if (routing === undefined) return {};
+  if (routing === undefined || (!installed && hasOwnFailMode(name, cluster))) return {};
 
   const pin =
     pinFor(channel, name, cluster, routing) ??

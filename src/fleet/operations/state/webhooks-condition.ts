@@ -3,9 +3,11 @@
 import { oneLine, shellCommand } from '#authoring/output';
 import { referenceText } from '#cluster-client';
 import { PROBE_WEBHOOK } from '#compiler/webhook';
+import { missingDefaults, storedWebhookSettings } from '#fleet/project';
 import type { ProbeReport } from '#runtime/admission';
 import { isInEffect, pinFor } from '#runtime/bundle';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
+import { expectedDefaults } from '../documents/defaults.ts';
 import { CHECK_FILES, connectCommand } from '../hints.ts';
 import { hasEarlyException } from '../installation/early-exceptions.ts';
 import { hasAksExemptions } from '../objects/aks.ts';
@@ -172,9 +174,21 @@ function restoreFix(state: ObservedClusterState): string {
  * Says how to make a declared setting take effect. Webhooks move to or from a local copy only once the new address
  * answers, so after a failed probe of that address another sync alone does not help.
  */
-function settingFix({ observed: { preflight }, fix }: ObservedClusterState): string {
+function settingFix(state: ObservedClusterState): string {
+  const { fix } = state;
+  const { preflight } = state.observed;
+  if (lacksDefaults(state) && fix.includes('no-publish'))
+    return `only a sync that publishes gives it the defaults. To get them now, write \`failClosed\`, \`prefilter\` and \`mutateFirst\` into postern.yaml, and ${fix}`;
   if (preflight?.failure === undefined) return fix;
   return `the last probe of ${preflight.address} failed (${oneLine(preflight.failure)}); once that answers, ${fix}`;
+}
+
+/** Whether a declared cluster waits for its first plain sync with today's defaults (documents/defaults.ts). */
+function lacksDefaults({ project, name, cluster }: ObservedClusterState): boolean {
+  const settings = declaredIn(project, name);
+  const stored = connectionOf(name, cluster);
+  if (!settings || stored.record.hasDefaults) return false;
+  return missingDefaults(project, settings, storedWebhookSettings(stored), expectedDefaults(name, cluster)).length > 0;
 }
 
 /** Completes "revision 5 needs …". */

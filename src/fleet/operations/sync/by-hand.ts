@@ -41,7 +41,7 @@ export function connectCluster(
   return throughGate(fleet, write, (leasedFleet) => connect(leasedFleet, name, changes, options));
 }
 
-interface ConnectOptions extends Pick<ClusterRequest, 'rotates' | 'forgets' | 'asksForUrls'> {
+interface ConnectOptions extends Pick<ClusterRequest, 'rotates' | 'isIncident' | 'forgets' | 'asksForUrls'> {
   /** Uses only the store and the function. */
   readonly withoutCluster?: boolean;
 }
@@ -86,14 +86,14 @@ async function connect(
 
 /**
  * Throws `InputError` if the cluster's only settings were in a document that a leaked key has signed. With the
- * defaults, it would move to the project's channel and fail open.
+ * defaults, it would move to the project's channel, and could get another fail mode.
  */
 async function refuseLostSettings({ store, project: { leakedKeys = [] } }: Fleet, name: string): Promise<void> {
   const got = leakedKeys.length > 0 ? await store.get(clusterKey(name), { isUnverified: true }) : undefined;
   if (got?.kind !== 'object' || !(await isLeaked(clusterKey(name), got.bytes, leakedKeys))) return;
 
   throw new InputError(
-    `the stored settings of ${name} were given up with a leaked key. Give --channel, and repeat the other flags with which you connected it, such as --fail-closed`,
+    `the stored settings of ${name} were given up with a leaked key. Give --channel, and repeat the other flags with which you connected it, such as --fail-open`,
   );
 }
 
@@ -159,7 +159,8 @@ export function rotateToken(
         `the webhook configurations of ${name} have no valid token; ${connectCommand(name)} writes new ones`,
       );
 
-    if (again || !connectionOf(name, cluster).isRotating) return connect(fleet, name, changes, { rotates: true });
+    if (again || !connectionOf(name, cluster).isRotating)
+      return connect(fleet, name, changes, { rotates: true, isIncident: true });
     if (await endRotation(fleet, name, cluster, installed)) return 'ended';
     return handWrittenIn(installed, cluster).length > 0 ? 'waiting-for-urls' : 'waiting';
   });
@@ -176,7 +177,7 @@ export function rotateWithoutCluster(unleasedFleet: Fleet, name: string, again =
     if (hasJoined(fleet, name, cluster)) throw ownTokenError(name);
 
     const rotates = again || !connectionOf(name, cluster).isRotating;
-    return connect(fleet, name, {}, { rotates, withoutCluster: true });
+    return connect(fleet, name, {}, { rotates, isIncident: true, withoutCluster: true });
   });
 }
 

@@ -44,13 +44,13 @@ function openImagePolicies(
     const openClusters = Object.entries(clusters).flatMap(([name, { labels, failClosed }]) => {
       const [policyInCluster] = viewOf({ ...compiled, validating: [policy] }, { labels }).validating;
       const denies = policyInCluster?.bindings.some(({ validationActions }) => validationActions.includes('Deny'));
-      return denies && (isIgnored || !failClosed) ? [name] : [];
+      return denies && (isIgnored || failClosed === false) ? [name] : [];
     });
     if (openClusters.length === 0) return [];
 
     const settings = [
       ...(isIgnored ? ['`failurePolicy: Fail`'] : []),
-      ...(openClusters.some((name) => !clusters[name]?.failClosed) ? ['`failClosed: true`'] : []),
+      ...(openClusters.some((name) => clusters[name]?.failClosed === false) ? ['`failClosed: true`'] : []),
     ];
     const fix = `set ${settings.join(' and ')}`;
     return [

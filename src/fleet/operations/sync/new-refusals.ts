@@ -8,20 +8,22 @@ import { someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
 import { viewOf } from '#engine/policy';
 import { groupBy } from '#engine/values';
-import { type DeclaredCluster, hasAccess, type SyncDelivery } from '#fleet/project';
+import { type DeclaredCluster, hasAccess, type SyncDelivery, webhookSettingsOf } from '#fleet/project';
 import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
 import { connectionOf, namespacesWithoutPolicies } from '../documents/connection.ts';
+import { defaultsForSync } from '../documents/defaults.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { WEBHOOKS } from '../gitops/folder.ts';
 import { installedIn } from '../objects/installed.ts';
-import { probeCluster } from '../observe/probe.ts';
+import { functionOutage } from '../observe/function-outage.ts';
+import { probeCluster, showsOutage } from '../observe/probe.ts';
 import { failureError } from '../publish/failing-policies.ts';
 import { guardStops } from '../publish/guards.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
 import { type Enforcement, findLostParams, findNewErrors, type Refusal } from './cluster-refusals.ts';
-import { type PlannedChannels, type SyncJob, syncWayOf } from './plan-channels.ts';
+import { isIncident, type PlannedChannels, type SyncJob, syncWayOf } from './plan-channels.ts';
 import type { ClusterSelection } from './select-clusters.ts';
 
 /** A cluster whose channel the sync has planned. */
@@ -98,10 +100,12 @@ async function listChanges(
   });
 }
 
-async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: ClusterChange): Promise<readonly Refusal[]> {
+async function findRefusals(fleet: Fleet, job: SyncJob, change: ClusterChange): Promise<readonly Refusal[]> {
+  const { delivery } = job;
   const { name, cluster, settings, next } = change;
   const wasClosed = cluster !== undefined && connectionOf(name, cluster).failClosed === true;
-  const failClosed = settings ? settings.failClosed === true : wasClosed;
+  const defaults = defaultsForSync(name, cluster, isIncident(job)).values;
+  const failClosed = settings ? webhookSettingsOf(fleet.project, settings, defaults).failClosed : wasClosed;
 
   const first = cluster ? firstLabels(name, cluster) : (settings?.labels ?? {});
   const nextView = wantedView(next, name, first);
@@ -123,7 +127,7 @@ async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: Cluster
 
   // Look for a proof only if something is at stake, because a cluster that does not answer takes long.
   let errors = await findNewErrors(before, after, reader);
-  if (errors.length > 0 && failClosed && (await lacksProof(fleet, delivery, change)))
+  if (errors.length > 0 && failClosed && (await staysOpen(fleet, delivery, change)))
     errors = await findNewErrors(before, { ...after, failClosed: false }, reader);
   if (cluster) return [...errors, ...lostParams];
 
@@ -132,6 +136,24 @@ async function findRefusals(fleet: Fleet, { delivery }: SyncJob, change: Cluster
   const inDoubt = (refusal: Refusal): Refusal => ({ ...refusal, isCertain: false });
   const isLost = errors.length > 0 && (await mayHaveWebhooks(fleet, delivery, name, reader));
   return [...(isLost ? errors.map(inDoubt) : errors), ...lostParams.map(inDoubt)];
+}
+
+/** Whether a cluster that should fail closed does not do so after this sync. An outage postpones the default. */
+async function staysOpen(fleet: Fleet, delivery: SyncDelivery, change: ClusterChange): Promise<boolean> {
+  const { name, cluster, settings } = change;
+  const closesByDefault = cluster && !connectionOf(name, cluster).failClosed && settings?.failClosed === undefined;
+  if (closesByDefault && (await isFunctionDown(fleet, delivery, change))) return true;
+  return lacksProof(fleet, delivery, change);
+}
+
+async function isFunctionDown(
+  fleet: Fleet,
+  delivery: SyncDelivery,
+  { name, settings }: ClusterChange,
+): Promise<boolean> {
+  if (hasAccess(delivery))
+    return showsOutage(await probeCluster(fleet.cluster(settings?.context ?? name), 'installed'));
+  return settings?.service === undefined && (await functionOutage(fleet)) !== undefined;
 }
 
 /**

@@ -66,6 +66,11 @@ export function syncWayOf({ isShadow }: SyncJob): Way {
   return isShadow ? 'syncShadow' : 'sync';
 }
 
+/** Whether a sync is of a kind that is used in incidents, and so gives no cluster a new default. */
+export function isIncident({ keepsChannels = false, rotates = false }: SyncJob): boolean {
+  return keepsChannels || rotates;
+}
+
 export interface PlannedChannels {
   readonly plans: readonly ChannelPlan[];
   /** The channels by name, as they will be after the moves. */

@@ -32,7 +32,7 @@ export interface ClusterResult {
   readonly diagnostics: readonly Diagnostic[];
   /** The revision that a probe has proved. */
   readonly enforcing?: number;
-  /** What an outage of the function would do once the cluster has the planned webhooks. Absent without a prefilter. */
+  /** What an outage of the function would do once the cluster has the planned webhooks. Absent if it admits all. */
   readonly outage?: ClusterOutage;
   /** What a later sync needs in order to finish the change, like "waits for its sender". It is no failure. */
   readonly waiting?: string;

@@ -1,6 +1,6 @@
 /** Makes the fleet match the repository: publishes the policies, then brings each declared cluster to its channel. */
 
-import { deliveryTo, hasAccess, modeOf } from '#fleet/project';
+import { deliveryTo, hasAccess, modeOf, type Project, webhookSettingsOf } from '#fleet/project';
 import { type Channel, channelKey, clusterKey, readChannel } from '#runtime/bundle';
 import type { Transition } from '../audit/audit-views.ts';
 import { readClusters } from '../documents/clusters.ts';
@@ -13,6 +13,7 @@ import { guardStops } from '../publish/guards.ts';
 import { applyMove, type MovePlan } from '../publish/move.ts';
 import { holdClusters } from '../publish/older-readers.ts';
 import { suspensionWarnings } from '../publish/suspension-gaps.ts';
+import { openDenialWarning } from '../render/default-warnings.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import type { Gains } from '../rollout/gains.ts';
 import { type CommitRecorder, requirePublishedCommit } from '../rollout/published-commit.ts';
@@ -22,7 +23,7 @@ import { refuseConflicts } from '../rollout/views.ts';
 import { holdWarnings, revisionKeptBy, withHeldClusters } from './held-clusters.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { newChannelWarnings, refuseLostChannels } from './new-channels.ts';
-import { type SyncJob, type SyncRequest, syncWayOf } from './plan-channels.ts';
+import { isIncident, type SyncJob, type SyncRequest, syncWayOf } from './plan-channels.ts';
 import { type Publication, planPublication } from './plan-publication.ts';
 import { planRemovals, removeFolders } from './remove-folders.ts';
 import { type ClusterSelection, selectClusters } from './select-clusters.ts';
@@ -138,11 +139,22 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
   return {
     moves,
     ...(withheld && { withheld }),
-    clusters: [...results.map((result) => ({ ...result, ...gains.get(result.name) })), ...kept, ...selection.broken],
+    clusters: [
+      ...results.map((result) => withGains(project, result, gains.get(result.name))),
+      ...kept,
+      ...selection.broken,
+    ],
     ...common,
     warnings: [...leavingWarnings, ...warnings, ...(await reserveWarnings(store))],
     ...(delivery.kind === 'export' && { out: delivery.folder, removed }),
   };
+}
+
+/** Adds what a cluster gains and loses, with a warning if it gains a `Deny` binding and fails open by choice. */
+function withGains(project: Project, result: ClusterResult, gains: Gains | undefined): ClusterResult & Partial<Gains> {
+  const { failClosed, prefilter } = webhookSettingsOf(project, project.clusters[result.name]);
+  const warnings = !failClosed && gains?.denials.gained ? [openDenialWarning(prefilter)] : [];
+  return { ...result, ...gains, diagnostics: [...result.diagnostics, ...warnings] };
 }
 
 /** Runs the guards for the settings, the checkout and the deployed function. Throws `InputError`. */
@@ -179,10 +191,11 @@ async function fleetWarnings(
 
 async function clusterRequests(
   fleet: Fleet,
-  { delivery, rotates = false, forgets = false, takesOver = false }: SyncJob,
+  job: SyncJob,
   { selected }: ClusterSelection,
   skippedNames: readonly string[],
 ): Promise<readonly ClusterRequest[]> {
+  const { delivery, rotates = false, forgets = false, takesOver = false } = job;
   const deploysPods = hasAccess(delivery) && fleet.project.image !== undefined;
   const hasStoreRoutes = deploysPods && (await askFunction(fleet)).kind === 'answered';
 
@@ -193,6 +206,7 @@ async function clusterRequests(
       settings,
       ...modeOf(fleet.project, settings, delivery),
       rotates,
+      isIncident: isIncident(job),
       forgets,
       takesOver,
       hasStoreRoutes,

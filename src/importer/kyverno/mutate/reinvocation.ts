@@ -53,7 +53,7 @@ export function celReinvocation(mutations: Input, variables: Input, note: NoteDi
 function reinvocationPolicy(isIdempotent: boolean, note: NoteDifference): string {
   if (isIdempotent) return 'IfNeeded';
   note(
-    "it runs once, and misses what a later webhook adds, with `mutateFirst` also the sidecars that Kyverno saw, such as Istio's: if a second run changes nothing, set `reinvocationPolicy: IfNeeded`",
+    "it runs once, and misses what a later webhook adds, also the sidecars that Kyverno saw, such as Istio's: if a second run changes nothing, set `reinvocationPolicy: IfNeeded`",
   );
   return 'Never';
 }

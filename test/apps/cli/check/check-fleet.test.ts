@@ -31,7 +31,7 @@ const PATH = await fakeKubectl(folder, {
 await writeFile(join(folder, 'bin/proxied/pods'), '<html>Sign in</html>');
 const of = (env, more = {}) => ({ labels: { env }, ...more });
 const clusters = {
-  dev: of('dev', { failClosed: true }),
+  dev: of('dev', { prefilter: false }),
   eu: of('prod', { context: 'context-of-eu' }),
   us: of('prod'),
   old: of('old'),

@@ -103,7 +103,7 @@ it('--outage of a cluster also tries the webhooks that it has, which lack a new 
 });
 
 it.each([
-  [false, policy('team', HAS_TEAM), 'set `prefilter: true`'],
+  [false, policy('team', HAS_TEAM), 'give the cluster a prefilter'],
   [
     true,
     [...policy('facts', READS_FACTS), ...policy('elsewhere', READS_FACTS, FOR_SERVICES)],
@@ -179,7 +179,7 @@ const ifNamed = (name) => ({ matchConditions: [{ name: 'name', expression: `obje
 
 it.each([
   ['one that is always sent', alwaysSent('for-web', ifNamed('web')), /Each request is sent for for-web: /],
-  ['one that says when it patches', addsTeam(`!(${HAS_TEAM})`), /or unset `failClosed`$/],
+  ['one that says when it patches', addsTeam(`!(${HAS_TEAM})`), /or give the policy `failurePolicy: Ignore`$/],
 ])('under failClosed, --outage names no mutation that does not match, beside %s', async (_, matching, fix) => {
   const folder = await folderWith([
     ...matching,

@@ -107,10 +107,10 @@ describe('suspend --policy', () => {
 });
 
 it.each([
-  [{}, 'failing open'],
-  [{ failClosed: true }, 'failing closed'],
-  [{ prefilter: true }, 'with a prefilter'],
-  [{ prefilter: true, failClosed: true }, 'failing closed'],
+  [{}, 'failing closed'],
+  [{ prefilter: false }, 'failing closed'],
+  [{ failClosed: false }, 'with a prefilter'],
+  [{ prefilter: false, failClosed: false }, 'failing open'],
 ])('`rotate` describes a cluster with %j as %s', async (settings, mode) => {
   const world = await createWorld({ prod: settings });
   await world.sync([POLICIES]);

@@ -26,12 +26,13 @@ changes in stable:
   ~ ValidatingAdmissionPolicyBinding maps
 stable would be at revision 2: <digest>
 in all 7 clusters:
+  apply ValidatingWebhookConfiguration postern
   switches binding maps from Warn to Deny
+  an outage refuses violators of maps; admits the rest
 6 clusters  to change
   (a, b, c, d, e, f)
 g           to change
   timeout: 5 s to 10 s
-  apply ValidatingWebhookConfiguration postern
 7 clusters: 7 to change, 0 failed; dry run: nothing was changed
 `);
 });
@@ -117,5 +118,7 @@ it('names the Deny bindings that change because clusters move to another channel
   world.project.clusters = { a: { channel: 'next' }, b: { channel: 'next' } };
 
   const result = await world.sync([MAPS, ...TEAMS.map(EDITS.kept)], { isDryRun: true });
-  expect(syncReport(result, 'text', true, testIo()).match(/team-\d+-x/g)).toEqual(TEAMS.toSorted());
+  const [changes, outage] = syncReport(result, 'text', true, testIo()).split('an outage');
+  expect(changes.match(/team-\d+-x/g)).toEqual(TEAMS.toSorted());
+  expect(outage.match(/team-\d+-x/g)).toHaveLength(3);
 });

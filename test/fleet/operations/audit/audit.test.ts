@@ -418,8 +418,8 @@ describe('the sender audits', () => {
   it.each([
     [{ provider: 'eks' }, true],
     [{ celCosts: '1.37' }, true],
-    [{ failClosed: true }, true],
-    [{ mutateFirst: true }, true],
+    [{ failClosed: false }, true],
+    [{ mutateFirst: false }, true],
     [{ timeoutSeconds: 7 }, false],
   ])('at once after a setting that can change its findings: %j', async (settings, isDue) => {
     const next = createAuditor(world.fleet(), 'prod');

@@ -73,7 +73,7 @@ it('the impact believes the Pod too, but not if the change takes away the patch 
 it('the audit and the impact patch in the order of the cluster', async () => {
   const manifests = [noLatest(), setImage('a', 'app:latest', { failurePolicy: 'Ignore' }), setImage('b', 'app:1')];
   const world = await clusterWith([workload()], manifests);
-  world.project.clusters.prod.failClosed = true;
+  world.project.mutateFirst = false;
   await world.sync(manifests);
   expect((await createAuditor(world.fleet(), 'prod')()).findings).toMatchObject([{ result: 'denied' }]);
 

@@ -195,8 +195,7 @@ it.each([
 it('status starts no kubectl for a cluster that has a sender and no context', async () => {
   const fleet = await exportedFleet({ direct: {} });
   await fleet.join();
-  await fleet.sync([policy('all')]);
-  await fleet.deliver();
+  await fleet.deliverInStages([policy('all')]);
   const cluster = vi.fn(() => NO_ACCESS);
   const { clusters } = await fleetStatus(fleet.ci({ cluster, lacksContext: async () => true }), true);
   expect([cluster.mock.calls, clusters[1].state]).toEqual([[['direct']], 'enforcing']);

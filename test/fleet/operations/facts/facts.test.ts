@@ -42,8 +42,9 @@ describe('a snapshot', () => {
 
   it('holds a Secret only if the cluster allows it, and then only the function can read it', async () => {
     await world.publish([reading('Secret')]);
-    await expect(world.connect('prod', { ...SNAPSHOT, failClosed: true })).rejects.toThrow('secretParams');
-    expect((await world.connect('prod', SNAPSHOT)).plan.diagnostics).toMatchObject([{ code: 'secret-params' }]);
+    await expect(world.connect('prod', SNAPSHOT)).rejects.toThrow('secretParams');
+    const { plan } = await world.connect('prod', { ...SNAPSHOT, failClosed: false });
+    expect(plan.diagnostics).toMatchObject([{ code: 'secret-params' }]);
     expect(await snapshotText()).not.toMatch(/secret/i);
     await world.connect('prod', { secretParams: true });
     expect(await snapshotText()).not.toMatch(/-secret/);

@@ -40,7 +40,7 @@ let world: Awaited<ReturnType<typeof createWorld>>;
 let prod: ReturnType<typeof world.cluster>;
 let out = '';
 beforeEach(async () => {
-  world = await createWorld({ prod: { kubernetes: '1.36', sender: true } });
+  world = await createWorld({ prod: { kubernetes: '1.36', sender: true, failClosed: false, prefilter: false } });
   prod = world.cluster('prod');
   Object.assign(world.project, {
     folder: temporaryFolder('gitops'),
@@ -330,7 +330,7 @@ describe('a sender', () => {
 });
 
 it('without a sender a cluster is not verified, and fails closed only by a setting', async () => {
-  declare({ sender: false, failClosed: true, failClosedWithoutProof: true });
+  declare({ sender: false, failClosed: undefined, failClosedWithoutProof: true });
   expect((await sync([MAPS])).failure).toBeUndefined();
   await apply();
   expect(await fleetStatus(ci(), true)).toMatchObject({

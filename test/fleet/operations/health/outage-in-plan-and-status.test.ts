@@ -14,6 +14,9 @@ import { createWorld } from '../world.ts';
 
 const READS_FACTS = "namespaceObject.metadata.name != 'bad'";
 const IGNORE = { spec: { failurePolicy: 'Ignore' } };
+const ONLY_PREFILTER = { failClosed: false };
+const NO_PREFILTER = { prefilter: false };
+const OPEN = { failClosed: false, prefilter: false };
 const HAS_TEAM = "'team' in object.metadata.?labels.orValue({})";
 const labelling = (label, more) => patching('label', add(`/metadata/labels/${label}`, "'none'"), more);
 const RARE = labelling('team', {
@@ -40,7 +43,7 @@ describe('a binding counts for an outage only if something calls it:', () => {
     { target: 'those, with a native copy', odd: forResources([ADMISSION], [WEBHOOKS], NATIVE), holding: ['a', 'odd'] },
     { target: 'those and Secrets', odd: forResources([ADMISSION, ''], [WEBHOOKS, 'secrets']), holding: ['a', 'odd'] },
   ])('one for $target', async ({ odd, holding }) => {
-    const { outage, denyBindings } = await (await synced([policy('a'), odd], { prefilter: true })).status();
+    const { outage, denyBindings } = await (await synced([policy('a'), odd], ONLY_PREFILTER)).status();
 
     expect(outage.refusesViolators.toSorted()).toEqual(holding);
     expect(denyBindings).toEqual({ total: holding.length, holding: holding.length });
@@ -48,20 +51,19 @@ describe('a binding counts for an outage only if something calls it:', () => {
 });
 
 describe("a cluster's row", () => {
-  const [PREFILTER, CLOSED] = [{ prefilter: true }, { failClosed: true }];
-
   it.each([
-    [[policy('a'), policy('b')], PREFILTER, 'refuses violators'],
-    [[policy('a'), policy('b'), policy('c', READS_FACTS)], PREFILTER, '2 of 3 Deny bindings hold'],
-    [[policy('a'), policy('b', HAS_TEAM, IGNORE)], PREFILTER, '1 of 2 Deny bindings holds'],
-    [[policy('a', READS_FACTS)], PREFILTER, 'admits requests'],
-    [[policy('a'), policy('b', READS_FACTS, NATIVE)], PREFILTER, 'refuses violators'],
-    [[policy('a'), policy('b')], {}, 'admits requests'],
-    [[policy('a'), policy('b', undefined, NATIVE)], {}, '1 of 2 Deny bindings holds'],
-    [[policy('a')], CLOSED, 'refuses requests'],
-    [[policy('a'), policy('b', undefined, IGNORE)], CLOSED, 'refuses requests; 1 of 2 Deny bindings holds'],
-    [[policy('a', HAS_TEAM), labelling('team')], PREFILTER, 'refuses violators; can refuse what needs a patch'],
-    [[policy('a'), labelling('team')], { timeoutSeconds: 20 }, 'admits requests; can time out'],
+    [[policy('a'), policy('b')], {}, 'refuses violators'],
+    [[policy('a'), policy('c', READS_FACTS)], {}, 'refuses requests'],
+    [[policy('a'), policy('b'), policy('c', READS_FACTS)], ONLY_PREFILTER, '2 of 3 Deny bindings hold'],
+    [[policy('a'), policy('b', HAS_TEAM, IGNORE)], ONLY_PREFILTER, '1 of 2 Deny bindings holds'],
+    [[policy('a', READS_FACTS)], ONLY_PREFILTER, 'admits requests'],
+    [[policy('a'), policy('b', READS_FACTS, NATIVE)], ONLY_PREFILTER, 'refuses violators'],
+    [[policy('a'), policy('b')], OPEN, 'admits requests'],
+    [[policy('a'), policy('b', undefined, NATIVE)], OPEN, '1 of 2 Deny bindings holds'],
+    [[policy('a')], NO_PREFILTER, 'refuses requests'],
+    [[policy('a'), policy('b', undefined, IGNORE)], NO_PREFILTER, 'refuses requests; 1 of 2 Deny bindings holds'],
+    [[policy('a', HAS_TEAM), labelling('team')], ONLY_PREFILTER, 'refuses violators; can refuse what needs a patch'],
+    [[policy('a'), labelling('team')], { ...OPEN, timeoutSeconds: 20 }, 'admits requests; can time out'],
   ])('case %#', async (manifests, settings, row) => {
     expect(outageText(await (await synced(manifests, settings)).status())).toBe(row);
   });
@@ -71,7 +73,7 @@ describe('a denial that depends on a patch', () => {
   const warningsOf = ({ diagnostics }) => diagnostics.filter(({ code }) => code === 'depends-on-patch');
 
   it('is named by the plan, `status` and `doctor`, and fails none of them', async () => {
-    const { world, plan, status } = await synced([policy('teams', HAS_TEAM), labelling('team')], { prefilter: true });
+    const { world, plan, status } = await synced([policy('teams', HAS_TEAM), labelling('team')], ONLY_PREFILTER);
     const [text] = warningsOf(plan).map(formatShortWarning);
 
     expect(text).toMatch(
@@ -86,11 +88,11 @@ describe('a denial that depends on a patch', () => {
   });
 
   it('is one short line, and not in the row, if no object shows it', async () => {
-    const { plan, status } = await synced([policy('teams', HAS_TEAM), RARE], { prefilter: true });
+    const { plan, status } = await synced([policy('teams', HAS_TEAM), RARE], ONLY_PREFILTER);
     const text =
       'it is not known whether an object needs a patch of label to satisfy teams; `postern check --outage` shows whether one of yours does';
 
-    expect(plan.diagnostics.map(formatShortWarning)).toEqual([text]);
+    expect(plan.diagnostics.filter(({ code }) => code !== 'open-denial').map(formatShortWarning)).toEqual([text]);
     expect([outageText(await status()), outageWarningLines([await status()])]).toEqual([
       'refuses violators',
       [`in prod, ${text}`],
@@ -104,7 +106,7 @@ describe('a denial that depends on a patch', () => {
     }));
     await writeFile(join(folder, 'tests.yaml'), JSON.stringify(tests));
 
-    const world = await createWorld({ prod: { prefilter: true } });
+    const world = await createWorld({ prod: ONLY_PREFILTER });
     const fleet = world.fleet({ testedObjects: () => readTestFiles([folder], testIo()) });
     const { clusters } = await syncFleet(fleet, await build([policy('teams', HAS_TEAM), RARE]));
     const [status] = (await fleetStatus(fleet, true)).clusters;
@@ -123,13 +125,13 @@ describe('a denial that depends on a patch', () => {
       "params.data.keys.split(',').map(key, JSONPatch{op: 'add', path: '/metadata/labels/' + jsonpatch.escapeKey(key), value: 'none'})";
     const param = object('ConfigMap', 'keys', 'kube-system', { data: { keys } });
     const mutation = patching('label', patch, withParam({ name: 'keys', namespace: 'kube-system' }));
-    const { plan } = await synced([policy('teams', HAS_TEAM), mutation, param], { prefilter: true });
+    const { plan } = await synced([policy('teams', HAS_TEAM), mutation, param], ONLY_PREFILTER);
 
     expect(plan.diagnostics.map(({ code }) => code).filter((code) => code.includes('patch'))).toEqual(codes);
   });
 
   it('is no problem with a local copy, which goes on patching', async () => {
-    const fleet = await exportedFleet({ prod: { prefilter: true } });
+    const fleet = await exportedFleet({ prod: ONLY_PREFILTER });
     await fleet.join({ wantsLocalCopy: true });
 
     const plan = await fleet.sync([policy('teams', HAS_TEAM), labelling('team')]);
@@ -147,43 +149,31 @@ describe('a denial that depends on a patch', () => {
   });
 
   it.each([
-    ['a native copy', policy('teams', HAS_TEAM, NATIVE), labelling('team'), {}, 1],
+    ['a native copy', policy('teams', HAS_TEAM, NATIVE), labelling('team'), OPEN, 1],
     [
       'other namespaces, and objects without one',
       policy('teams', HAS_TEAM, { ...inEnv('prod'), resources: ['persistentvolumes'] }),
       labelling('team', { ...inEnv('dev'), resources: ['persistentvolumes'] }),
-      { prefilter: true },
+      ONLY_PREFILTER,
       1,
     ],
-    ['no prefilter', policy('teams', HAS_TEAM), labelling('team'), {}, 0],
-    ['another label', policy('teams', HAS_TEAM), labelling('owner'), { prefilter: true }, 0],
+    ['no prefilter', policy('teams', HAS_TEAM), labelling('team'), OPEN, 0],
+    ['another label', policy('teams', HAS_TEAM), labelling('owner'), ONLY_PREFILTER, 0],
     [
       'a warning',
       policy('teams', HAS_TEAM, { binding: { validationActions: ['Warn'] } }),
       labelling('team'),
-      { prefilter: true },
+      ONLY_PREFILTER,
       0,
     ],
-    ['failurePolicy: Ignore', policy('teams', HAS_TEAM, IGNORE), labelling('team'), { prefilter: true }, 0],
-    [
-      'other namespaces',
-      policy('teams', HAS_TEAM, inEnv('prod')),
-      labelling('team', inEnv('dev')),
-      { prefilter: true },
-      0,
-    ],
-    [
-      'some of the same namespaces',
-      policy('teams', HAS_TEAM, inEnv('prod')),
-      labelling('team'),
-      { prefilter: true },
-      1,
-    ],
+    ['failurePolicy: Ignore', policy('teams', HAS_TEAM, IGNORE), labelling('team'), ONLY_PREFILTER, 0],
+    ['other namespaces', policy('teams', HAS_TEAM, inEnv('prod')), labelling('team', inEnv('dev')), ONLY_PREFILTER, 0],
+    ['some of the same namespaces', policy('teams', HAS_TEAM, inEnv('prod')), labelling('team'), ONLY_PREFILTER, 1],
     [
       'bindings for other resources',
       policy('teams', HAS_TEAM, onlyFor('secrets')),
       labelling('team', onlyFor('configmaps')),
-      { prefilter: true },
+      ONLY_PREFILTER,
       0,
     ],
   ])('with %s', async (_, validation, mutation, settings, count) => {
@@ -195,7 +185,7 @@ it('a long list of names is cut for people, and whole for programs', async () =>
   const names = Array.from({ length: 30 }, (_, index) => `facts-${index + 10}`);
   const { plan } = await synced(
     names.map((name) => policy(name, READS_FACTS)),
-    { prefilter: true },
+    ONLY_PREFILTER,
   );
   const [warning] = plan.diagnostics;
 
@@ -235,7 +225,7 @@ describe('a function that was rolled back', () => {
   ])('behind a Service, a report with %j gets a warning from `status` and from a sync: %s', async (formats, text) => {
     const fleet = await exportedFleet({ prod: { sender: true, service: 'system/postern' } });
     await fleet.join();
-    await fleet.sync([policy('strict')]);
+    await fleet.deliverInStages([policy('strict')]);
     await fleet.reportFormats(formats);
 
     const { state, olderPods: reason = '' } = await fleet.status();

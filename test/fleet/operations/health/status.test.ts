@@ -50,7 +50,7 @@ it.each([
   ['the webhooks are deleted', [(_, { objects }) => objects.delete(VALIDATING)], 'failing', /no validating webhook/],
   [
     'the mutating webhook is deleted',
-    [(_, { objects }) => objects.delete('MutatingWebhookConfiguration postern')],
+    [(_, { objects }) => objects.delete('MutatingWebhookConfiguration 0-postern')],
     'failing',
     /Mutating.*deleted/,
   ],
@@ -86,9 +86,9 @@ it.each([
   ],
   [
     'postern.yaml has another fail mode',
-    [({ project }) => Object.assign(project.clusters.prod, { failClosed: true })],
+    [({ project }) => Object.assign(project.clusters.prod, { failClosed: false })],
     'pending',
-    /still fails open/,
+    /still fails closed/,
   ],
   [
     'postern.yaml has other labels',

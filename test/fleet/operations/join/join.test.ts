@@ -20,14 +20,17 @@ const tokenOf = (field = 'POSTERN_TOKEN') => secretField(fleet.secret('postern-t
 const declared = () => fleet.world.project.clusters.prod;
 const enforce = async (manifests = [MAPS]) => {
   await fleet.join();
-  await fleet.sync(manifests);
-  await fleet.deliver();
+  await fleet.deliverInStages(manifests);
 };
 
-it('one join and one sync make a cluster enforce, and no secret leaves it', async () => {
+it('one join and one sync make a cluster enforce, the next closes it, and no secret leaves it', async () => {
   await fleet.join();
   expect(fleet.world.writes.filter((one) => one.startsWith('put'))).toEqual([]);
   expect(await fleet.sync([MAPS, WITH_FACTS])).toMatchObject({ waiting: expect.stringContaining('lacks facts') });
+  await fleet.deliver();
+  expect(await fleet.verdicts()).toEqual(ENFORCED);
+  expect(await fleet.status()).toMatchObject({ state: 'pending', reason: expect.stringMatching(/fails open.*sync/) });
+  await fleet.sync([MAPS, WITH_FACTS]);
   await fleet.deliver();
   expect([await fleet.verdicts(), (await fleet.status()).state]).toEqual([ENFORCED, 'enforcing']);
   const files = await Promise.all(['facts', 'webhooks', 'Chart'].map((name) => fleet.textOf(`${name}.yaml`)));
@@ -316,7 +319,7 @@ describe('a rotation', () => {
 
 describe('a cluster with derived credentials', () => {
   beforeEach(async () => {
-    fleet.world.project.clusters.prod = { kubernetes: '1.36', sender: true };
+    fleet.world.project.clusters.prod = { kubernetes: '1.36', sender: true, failClosedWithoutProof: true };
     await fleet.sync([MAPS]);
     await fleet.deliverSecrets();
     await fleet.apply();

@@ -12,8 +12,11 @@ const HOUR_MS = 3_600_000;
 const denying = (name, more) => policy(name, `object.metadata.name != '${name}'`, more);
 const BOTH = [denying('guard'), denying('strict')];
 
+/** A cluster that an outage leaves open adds no warning about that. */
+const OPEN = { failClosed: false, prefilter: false };
+
 async function night(manifests = BOTH, settings = {}) {
-  const world = await createWorld({ prod: settings, dev: {} });
+  const world = await createWorld({ prod: { ...OPEN, ...settings }, dev: {} });
   await world.sync(manifests);
 
   const change = async (operation, name) => {
@@ -31,7 +34,7 @@ async function night(manifests = BOTH, settings = {}) {
   };
 }
 
-it.each([{}, { prefilter: true }])(
+it.each([OPEN, { prefilter: true, failClosed: true }])(
   'with %j, only that policy in that cluster warns, until its end',
   async (settings) => {
     const { world, suspend, create, verdict } = await night(BOTH, settings);
@@ -338,7 +341,7 @@ describe('it says what it cannot reach:', () => {
   });
 
   it.each(['its files', 'its sender'])('a native copy that an export has kept in an outage, by %s', async (source) => {
-    const fleet = await exportedFleet();
+    const fleet = await exportedFleet({ prod: OPEN });
     const deliver = source === 'its sender' ? fleet.deliver : fleet.apply;
     const suspend = async () => {
       const machine = fleet.ci(source === 'its sender' ? { readFile: async () => undefined } : {});
@@ -361,7 +364,7 @@ describe('it says what it cannot reach:', () => {
   });
 
   it.each([true, false])('a local copy while the function is down (%s)', async (wantsLocalCopy) => {
-    const fleet = await exportedFleet();
+    const fleet = await exportedFleet({ prod: OPEN });
     await fleet.join({ wantsLocalCopy });
     await fleet.sync(BOTH);
     const down = { ...fleet.ci(), call: () => Promise.reject(new Error('connection refused')) };

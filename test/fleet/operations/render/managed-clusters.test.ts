@@ -27,7 +27,7 @@ function edit(key, change) {
   prod.put(copy);
 }
 const VALIDATING = 'ValidatingWebhookConfiguration postern';
-const MUTATING = 'MutatingWebhookConfiguration postern';
+const MUTATING = 'MutatingWebhookConfiguration 0-postern';
 
 describe('AKS', () => {
   const MANAGED = { 'kubernetes.azure.com/managedby': 'aks' };
@@ -168,7 +168,7 @@ describe('doctor, for webhooks without a probe', () => {
     world.project.url = 'http://127.0.0.1';
     await world.sync([policy('maps')]);
     edit(VALIDATING, ({ webhooks }) => {
-      webhooks.pop();
+      webhooks.length = 1;
       webhooks[0].clientConfig.url = change(webhooks[0].clientConfig.url.replace(/\/routing-.*/, ''));
     });
     prod.client.dryRun = async () => ({ isAdmitted: false, text: 'ingressclasses is forbidden' });

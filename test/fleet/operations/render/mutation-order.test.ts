@@ -57,7 +57,9 @@ const warningsOf = ({ diagnostics }, code) =>
 const orderFindings = async (fleet) =>
   (await diagnose(fleet, 'prod')).clusters[0].findings.filter(({ check }) => check === 'order');
 
-async function running(manifests, settings = {}) {
+/** Like `joined`, it starts with `mutateFirst: false`, so that a test can switch it on. */
+async function running(manifests, given = {}) {
+  const settings = { mutateFirst: false, ...given };
   const world = await createWorld({ prod: settings });
   const sync = async (changes, more) => {
     Object.assign(settings, changes);
@@ -69,10 +71,9 @@ async function running(manifests, settings = {}) {
 }
 
 async function joined(manifests, more) {
-  const fleet = await exportedFleet();
+  const fleet = await exportedFleet({ prod: { mutateFirst: false } });
   await fleet.join(more);
-  await fleet.sync(manifests);
-  await fleet.deliver();
+  await fleet.deliverInStages(manifests);
   return fleet;
 }
 

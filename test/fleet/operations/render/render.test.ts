@@ -7,7 +7,7 @@ import { renderTarget } from '#fleet/operations/diff/sides.ts';
 import { installedAmong } from '#fleet/operations/objects/installed.ts';
 import { indexObjects, marked, namespaceObjectsFor } from '#fleet/operations/objects/objects.ts';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
-import { modeOf } from '#fleet/project';
+import { modeOf, SYNC_DEFAULTS } from '#fleet/project';
 import { compile, NATIVE, NOT_BAD, policy, withParam } from '../../../support/fixtures/manifests.ts';
 
 const MAPS = policy('maps');
@@ -43,6 +43,7 @@ function rendered({
     published: { before, last: before, channelName: 'stable', channel, first: {}, wanted, pins: [], restored: [] },
     observed: { kubernetes: '1.36', ...observed },
     given: { isProved: true, facts: 'any', isExport: false, ...given },
+    defaults: { kind: 'sync', values: SYNC_DEFAULTS },
     secrets: { token: 'token', tokens: [tokenDigest('token')], salt: 'salt', senderKey: 'derived-key' },
     now: 0,
     makeRouting: archive.makeRouting,
@@ -54,17 +55,18 @@ const objectsOf = (target) => [
   ...wantedWebhooks(target),
   ...target.nativeCopies.objects.map(marked),
 ];
+const UNTIL_PROBE = expect.stringContaining('until a probe has passed');
 const WEBHOOK = 'ValidatingWebhookConfiguration postern';
 
 describe('render', () => {
   it.each([
-    ['a plain policy', {}, { kinds: [WEBHOOK], facts: 'none' }],
+    ['a plain policy', {}, { kinds: [WEBHOOK], facts: 'none', failClosed: true }],
     [
       'a native policy',
       { policies: [policy('maps', NOT_BAD, NATIVE)] },
-      { kinds: [WEBHOOK, 'ValidatingAdmissionPolicy maps'], facts: 'none' },
+      { kinds: [WEBHOOK, 'ValidatingAdmissionPolicy maps'], facts: 'none', failClosed: true },
     ],
-    ['facts with access', { policies: [WITH_FACTS] }, { kinds: [WEBHOOK], facts: 'live' }],
+    ['facts with access', { policies: [WITH_FACTS] }, { kinds: [WEBHOOK], facts: 'live', failClosed: true }],
     [
       'facts without access',
       { policies: [WITH_FACTS], given: NO_ACCESS },
@@ -77,7 +79,12 @@ describe('render', () => {
     [
       'a joined cluster',
       { settings: JOINED, given: NO_ACCESS },
-      { kinds: ['Deployment postern/postern-facts', WEBHOOK], facts: 'none', keys: ['own-key'] },
+      {
+        kinds: ['Deployment postern/postern-facts', WEBHOOK],
+        facts: 'none',
+        keys: ['own-key'],
+        waitsFor: [UNTIL_PROBE],
+      },
     ],
     [
       'a local copy',
@@ -86,17 +93,18 @@ describe('render', () => {
         kinds: ['Deployment postern/postern-facts', 'Deployment postern/postern', WEBHOOK],
         facts: 'none',
         keys: ['own-key'],
+        waitsFor: [UNTIL_PROBE],
       },
     ],
     [
-      'failClosed with access',
-      { settings: { failClosed: true } },
-      { kinds: [WEBHOOK], facts: 'none', failClosed: true },
+      'a cluster that fails open',
+      { settings: { failClosed: false } },
+      { kinds: [WEBHOOK], facts: 'none', failClosed: false },
     ],
     [
       'failClosed before a probe',
       { settings: { failClosed: true, sender: true }, project: { image: undefined }, given: NO_ACCESS },
-      { kinds: [WEBHOOK], facts: 'none', waitsFor: [expect.stringContaining('until a probe has passed')] },
+      { kinds: [WEBHOOK], facts: 'none', waitsFor: [UNTIL_PROBE] },
     ],
     [
       'failClosed after a probe',
@@ -143,8 +151,8 @@ describe('diff', () => {
 
   it.each([
     ['nothing', {}, [], []],
-    ['an expression', { policies: [policy('maps', 'true')] }, [], []],
-    ['failClosed', { settings: { failClosed: true } }, ['fail: open to closed', APPLY], ['it still fails open']],
+    ['an expression', { policies: [policy('maps', "object.metadata.name != 'worse'")] }, [APPLY], []],
+    ['failClosed', { settings: { failClosed: false } }, ['fail: closed to open', APPLY], ['it still fails closed']],
     ['the timeout', { project: { timeoutSeconds: 9 } }, ['timeout: 5 s to 9 s', APPLY], ['its timeout is still 5 s']],
     [
       'the address',
@@ -179,7 +187,7 @@ describe('diff', () => {
   it('of a new cluster', () => {
     const target = rendered({});
     expect(changeLines(target.request, diffCluster(target, { objects: new Map() }))).toEqual([
-      'connect, failing open',
+      'connect, with a prefilter',
       APPLY,
     ]);
   });

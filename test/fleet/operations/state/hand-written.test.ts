@@ -16,6 +16,8 @@ beforeEach(async () => {
   urls = webhookUrls(await connectCluster(world.fleet(), 'prod', {}));
 });
 
+const OPEN = { failClosed: false, prefilter: false };
+
 function install(name, ...webhooks) {
   const usual = { name: 'check.example.com', clientConfig: { url: urls.validateUrl }, rules, failurePolicy: 'Fail' };
   world.cluster('prod').put({
@@ -80,6 +82,7 @@ it('the rules of a webhook for another server or phase do not count', async () =
 it('a sync compares with the installed webhooks, and warns of the Fail that it ends', async () => {
   const matchExpressions = [{ key: 'kubernetes.io/metadata.name', operator: 'NotIn', values: ['kube-system', 'lab'] }];
   install('postern', { timeoutSeconds: 22, namespaceSelector: { matchExpressions } });
+  world.project.clusters.prod = OPEN;
 
   const text = await sync();
   expect(text).toMatch(
@@ -89,20 +92,20 @@ it('a sync compares with the installed webhooks, and warns of the Fail that it e
   expect(await status()).toMatchObject({ state: 'enforcing' });
 });
 
-it('with failClosed, no Fail is lost', async () => {
+it('by default, no Fail is lost', async () => {
   install('postern', {});
-  world.project.clusters.prod = { failClosed: true };
 
-  expect(await sync()).not.toMatch(/fail/i);
+  expect(await sync()).not.toMatch(/to open|failClosed/);
 });
 
 it('sync and status name the configuration that is left', async () => {
+  world.project.clusters.prod = OPEN;
   install('company', {});
 
   expect(await sync()).toContain('leaves the hand-written webhooks in ValidatingWebhookConfiguration company');
   expect(await status()).toMatchObject({
     state: 'pending',
-    reason: expect.stringMatching(/ValidatingWebhookConfiguration company.*failClosed: true/),
+    reason: expect.stringMatching(/ValidatingWebhookConfiguration company.*let the cluster fail closed/),
   });
 });
 
@@ -115,6 +118,7 @@ it('a sync that fails in an outage does not open them', async () => {
 });
 
 it('after a suspension, status advises no sync, and a sync still warns of the Fail', async () => {
+  world.project.clusters.prod = OPEN;
   install('company', {});
   await suspendCluster(world.cluster('prod').client, 'prod', world.sleep);
   expect((await status()).reason).toMatch(/company are off.*apply them again$/);

@@ -275,7 +275,7 @@ it.each([
   [false, /nothing enforces it in kube-system, kube-node-lease, or while the function is down/],
   [true, /nothing enforces it in kube-system, kube-node-lease$/],
 ])('with prefilter %s, the advice to delete an original says what that leaves open', async (prefilter, gaps) => {
-  world.project.prefilter = prefilter;
+  world.project.clusters.prod = { prefilter, failClosed: false };
   prod.put(...policy('maps'));
   const { diagnostics } = await sync([MAPS]);
   expect(diagnostics.find(({ code }) => code === 'native-twin').message).toMatch(gaps);

@@ -18,7 +18,7 @@ const IN_LOGGING = { name: 'names', namespace: 'logging' };
 async function joined(settings = {}) {
   const fleet = await exportedFleet();
   await fleet.join();
-  fleet.declare(settings);
+  fleet.declare({ failClosedWithoutProof: true, ...settings });
 
   const deliver = async (manifests) => {
     const result = await fleet.sync(manifests);

@@ -291,7 +291,7 @@ it('a mutation without its definition stops a sync only for a cluster that fails
   const closed = await worldWith([MAPS], { failClosed: true });
   await expect(closed.sync([MAPS, UNMERGED])).rejects.toThrow(/weight would refuse every request for pools/);
 
-  const open = await worldWith([MAPS, UNMERGED]);
+  const open = await worldWith([MAPS, UNMERGED], { failClosed: false });
   open.project.clusters.prod.failClosed = true;
   await expect(open.sync([MAPS, UNMERGED])).rejects.toThrow(REFUSES);
 });

@@ -48,7 +48,7 @@ it('a dry run needs no key and writes nothing; a real one says which key it lack
   const [fleet, built] = [world.fleet({ signer: undefined }), await build(EVERYTHING)];
   const plan = await syncFleet(fleet, { ...built, isDryRun: true });
   expect(syncReport(plan, 'markdown', true, testIo())).toMatch(
-    /^\| dev, prod \| in each \| .*apply [^<]*ValidatingAdmissionPolicy maps.*^\| prod \| to change \| connect, failing closed/ms,
+    /^\| dev, prod \| in each \| connect, with a prefilter.*apply [^<]*ValidatingAdmissionPolicy maps.*^\| prod \| to change \|/ms,
   );
   await expect(syncFleet(fleet, built)).rejects.toThrow('POSTERN_SIGNING_KEY');
   expect(world.writes).toEqual([]);
@@ -150,14 +150,21 @@ it('with a selector changes only those clusters', async () => {
   expect(await verdicts()).toEqual(['admitted', 'admitted']);
 });
 
-it('takes over clusters that were connected by hand, without a change in them', async () => {
+it('takes over clusters that were connected by hand, and only adds the prefilter', async () => {
   world.project.clusters = {};
   await world.publish([MAPS]);
   await world.connect('prod', { failClosed: true, excludedNamespaces: ['a'] });
   await expect(world.sync([MAPS])).rejects.toThrow('--adopt');
   world.project.clusters = await undeclaredClusters(world.fleet());
   expect((await world.sync([MAPS])).clusters).toMatchObject([
-    { enforcing: 1, actions: ['delete MutatingWebhookConfiguration postern'] },
+    {
+      enforcing: 1,
+      actions: [
+        'prefilter: off to on',
+        'apply ValidatingWebhookConfiguration postern',
+        'delete MutatingWebhookConfiguration 0-postern',
+      ],
+    },
   ]);
 });
 
@@ -244,6 +251,7 @@ describe('--out', () => {
   });
 
   it('fails closed only after a probe has passed', async () => {
+    world.project.prefilter = false;
     for (const _ of [1, 2])
       expect(outcomes(await world.sync([MAPS], { out }))[1]).toContain('fails open until a probe');
     expect(await textOf(out, 'prod/webhooks.yaml')).not.toContain('postern/not-by-the-api-server');
@@ -282,7 +290,10 @@ describe('--out', () => {
     const fetch = requireClientCertificate(world.app.fetch);
     world.app = { fetch: (request) => fetch(request, { incoming: { socket: {} } }) };
     const [dev] = (await world.sync([MAPS], { out })).clusters;
-    expect([dev.failure, dev.diagnostics]).toMatchObject([undefined, [{ code: 'not-probed' }]]);
+    expect([dev.failure, dev.diagnostics]).toMatchObject([
+      undefined,
+      [{ code: 'waits-for-probe' }, { code: 'not-probed' }],
+    ]);
   });
 
   it('keeps Flux from substituting variables in native policies', async () => {

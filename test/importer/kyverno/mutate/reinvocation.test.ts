@@ -17,7 +17,7 @@ it.each([
   [
     'a rule that appends',
     clusterPolicy(`mutate: {patchesJson6902: '[{op: add, path: /spec/tolerations/-, value: {key: a}}]'}`),
-    [/runs once.*`mutateFirst`/],
+    [/runs once.*sidecars that Kyverno saw/],
   ],
   ['a MutatingPolicy with Never', RUNS_ONCE, [/gets `reinvocationPolicy: IfNeeded`/]],
 ])('%s', (_, original, expected) => {
