@@ -15,7 +15,7 @@ groups:
         unless last_over_time(apiserver_admission_webhook_fail_open_total[1h] offset 10m))
     labels: {severity: critical}
     annotations:
-      summary: Requests were admitted without their policies, because the call of postern failed. Run `postern doctor --all`.
+      summary: Requests were admitted without their policies, because the call of postern failed. Run `postern doctor`.
   - alert: PosternFailedClosed
     expr: |
       increase(apiserver_admission_webhook_rejection_count{name=~".+[.]policy[.]admission[.]k8s[.]io", error_type="calling_webhook_error"}[10m]) > 0
@@ -26,7 +26,7 @@ groups:
         unless last_over_time(apiserver_admission_webhook_rejection_total[1h] offset 10m))
     labels: {severity: critical}
     annotations:
-      summary: Requests were refused, because the call of postern failed. Run `postern doctor --all`.
+      summary: Requests were refused, because the call of postern failed. Run `postern doctor`.
   - alert: PosternFilterFailing
     expr: |
       increase(apiserver_admission_match_condition_evaluation_errors_total{name=~".+[.]policy[.]admission[.]k8s[.]io"}[10m]) > 0
@@ -67,7 +67,7 @@ groups:
     for: 10m
     labels: {severity: warning}
     annotations:
-      summary: Calls for a cluster have a wrong token or source address. Run `postern doctor --all`.
+      summary: Calls for a cluster have a wrong token or source address. Run `postern doctor`.
 # From `postern report -o prometheus`; docs/guides/audit.md has the route for Alertmanager.
 - name: postern-audit
   rules:

@@ -95,12 +95,6 @@ it('messages, templates and comments name pages that exist', () => {
   expect(named.filter((link) => isBroken(...link.split('#')))).toEqual([]);
 });
 
-it('each link that a release prints leads to its page, or is listed as moved', () => {
-  const released = textOf('test/compat/fixtures/manual-links.txt').match(/^docs\S+/gm);
-  const moved = textOf('docs/reference/moved.md');
-  expect(released.filter((link) => isBroken(...link.split('#')) && !moved.includes(`| \`${link}\` |`))).toEqual([]);
-});
-
 it('the sources and the manual name earlier releases by version or store format, not by commit', () => {
   const earliest = ['e4efc45', 'b642035', 'ff4c1a5', 'ada7d13', 'a296064', '5ff5bd8'];
   const commits = [...earliest, ...RELEASES.map(({ commit }) => commit)];
@@ -121,7 +115,7 @@ it('only the changelog names a release of postern', () => {
 // The site's sidebar is made from this table.
 it('the index leads to every page', () => {
   const table = textOf('docs/README.md');
-  const pages = PAGES.filter((page) => /^docs\/(?!adr\/|README|reference\/moved)/.test(page));
+  const pages = PAGES.filter((page) => /^docs\/(?!adr\/|README)/.test(page));
   expect(pages.filter((page) => !table.includes(`(${page.replace('docs/', '')})`))).toEqual([]);
 });
 
@@ -176,7 +170,6 @@ const LINTED = [
   'src/authoring/lint/exception-reach.ts',
   'src/authoring/lint/own-work.ts',
   'src/authoring/lint/stale-roots.ts',
-  'src/authoring/lint/unselected-clusters.ts',
   'src/compiler/compile/attestors/slips.ts',
   'src/compiler/compile/lookups/lookups.ts',
   'src/compiler/compile/patches/patch-faults.ts',

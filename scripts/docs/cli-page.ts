@@ -30,7 +30,7 @@ export async function cliPage(): Promise<string> {
 }
 
 function formatSection(verb: ListedVerb): string {
-  const help = formatVerbHelp(verb, true).replace(COMMON_FLAGS, '').replaceAll('\n\n\n', '\n\n');
+  const help = formatVerbHelp(verb).replace(COMMON_FLAGS, '').replaceAll('\n\n\n', '\n\n');
   return `## ${verb.name}\n\n\`\`\`text\n${help}\`\`\`\n`;
 }
 

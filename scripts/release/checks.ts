@@ -43,21 +43,6 @@ export function releaseProblems(root: string, format: number, tag?: string): rea
   return [...versionProblems(root), ...notesProblems(root, version, format), ...gitProblems(root, version, tag)];
 }
 
-/**
- * Each test run lets the last release judge the upgrade. This lets the release before that one judge too, which takes
- * about a minute. The test's report goes to standard error.
- */
-export function olderUpgradeProblems(root: string): readonly string[] {
-  const test = 'test/compat/last-release.long.test.ts';
-  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts', test];
-  const env = { ...process.env, POSTERN_TEST_RELEASES_BACK: '2', POSTERN_TEST_NO_SKIP: '1' };
-
-  const { status } = spawnSync(process.execPath, vitest, { cwd: root, env, stdio: ['ignore', 2, 2] });
-  return status === 0
-    ? []
-    : [`${test} fails for the release before the last: undo each difference, or explain it in CHANGELOG.md`];
-}
-
 function notesProblems(root: string, version: string, format: number): readonly string[] {
   const problems: string[] = [];
   const changelog = textOf(root, 'CHANGELOG.md');

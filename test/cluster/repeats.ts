@@ -7,7 +7,6 @@ export const REPEATS: Readonly<Record<string, string>> = {
   benchmarks: 'nothing',
 
   // Upgrades from releases before the last.
-  'production/production-upgrade': 'upgrade/upgrade, upgrade/go-back',
   'upgrade/chart-upgrade': 'node/kubelet, test/compat/last-release',
 
   // Further journeys from the setup to a denial.

@@ -1,7 +1,7 @@
-/** Names that a release has recorded must still be in the files of this tree. */
+/** Names that the last release has recorded must still be in the files of this tree. */
 import fs from 'node:fs';
-import { join } from 'node:path';
-import { expect } from 'vitest';
+import { join, resolve } from 'node:path';
+import { expect, it } from 'vitest';
 
 /** The text of a file, or of all files in a folder. */
 export function textOf(path) {
@@ -27,7 +27,7 @@ function terraformBlocks(kind) {
 }
 
 /** The module keeps its variables, outputs and resources, and requires no further variable. */
-export function expectTerraform(recorded, expectRecorded) {
+function expectTerraform(recorded, expectRecorded) {
   const variables = {};
   for (const [name, body] of terraformBlocks('variable')) {
     const fields = [...body.matchAll(/^ {2}(type|default) *= *(\S+)/gm)];
@@ -38,4 +38,38 @@ export function expectTerraform(recorded, expectRecorded) {
   expectRecorded('terraform', variables);
   expect([...terraformBlocks('output').keys()]).toEqual(expect.arrayContaining(recorded.outputs));
   expect([...terraformBlocks('resource').keys()]).toEqual(expect.arrayContaining(recorded.resources));
+}
+
+/** Declares the tests of the names in the library, the manual and the templates. Only the last release has them. */
+export function testNames({ node, at, expectRecorded, recorded }) {
+  it.each([
+    ['library', []],
+    ['library for Workers', ['--conditions=workerd']],
+  ])('the %s keeps its results', async (name, flags) => {
+    fs.mkdirSync(at('node_modules'), { recursive: true });
+    if (!fs.existsSync(at('node_modules/postern'))) fs.symlinkSync(resolve('.'), at('node_modules/postern'));
+    const { code, out, err } = await node([...flags, 'program.mjs']);
+
+    expect(code, err).toBe(0);
+    expectRecorded(name, JSON.parse(out.trim().split('\n').at(-1)));
+  });
+
+  it('the library keeps its types, and the package its files', () => {
+    expectNames('dist/library/index.d.mts', recorded.types);
+    expect(recorded.paths.filter((path) => !fs.existsSync(path))).toEqual([]);
+  });
+
+  it('the manual, the schemas, the chart and the Terraform module keep their names', () => {
+    expectNames('docs', recorded.documented);
+    for (const [file, fields] of Object.entries(recorded.schemas))
+      expectNames(
+        file,
+        fields.map((field) => `"${field}"`),
+      );
+    expectNames(
+      'deploy/chart/templates',
+      recorded.chart.map((name) => `Values.${name}`),
+    );
+    expectTerraform(recorded, expectRecorded);
+  });
 }

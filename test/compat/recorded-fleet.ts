@@ -4,7 +4,6 @@ import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { LAST_RELEASE } from '../support/releases.ts';
 import { RUNS_ALL } from '../support/runs-all.ts';
-import { expectNames, expectTerraform } from './kept-names.ts';
 import { kept } from './recorded-release.ts';
 
 export const DAY_MS = 86_400_000;
@@ -107,49 +106,19 @@ export function completeProject({ at }, project) {
     fs.cpSync(at(name), at(`${project}/${name}`), options);
 }
 
-/** Declares the tests of the names in the library, the projects, the manual and the templates. */
-export function testNames({ postern, node, environment, read, at, expectRecorded, recorded }) {
-  it('the library for Workers keeps its results', async () => {
-    const { code, out, err } = await node(['--conditions=workerd', 'program.mjs']);
-
-    expect(code, err).toBe(0);
-    expectRecorded('library for Workers', JSON.parse(out.trim().split('\n').at(-1)));
-  });
-
+/** Declares a test for each frozen project. It leaves the project upgraded. */
+export function testProjectUpgrades({ postern, read, at, recorded }) {
   it.each(Object.entries(recorded.projects))(
-    'its project for %s keeps its settings, its names and an edit, and a new one has the same names',
-    async (name, { flags, edited, names }) => {
+    'its project for %s keeps its settings and an edit',
+    async (name, { edited }) => {
       const [folder, edit] = [`projects/${name}`, '# An edit of the user.\n'];
       const before = read(`${folder}/postern.yaml`);
       fs.appendFileSync(at(`${folder}/${edited}`), edit);
 
-      const clouds = {
-        AWS_REGION: 'eu-west-1',
-        CLOUDSDK_CORE_PROJECT: 'example-project',
-        CLOUDSDK_RUN_REGION: 'europe-west1',
-      };
-      const init = [resolve('dist/postern.mjs'), 'init', `new-${name}`, '--gitops', ...flags.split(' ')];
-      expect(await node(init, { ...environment(), ...clouds })).toMatchObject({ code: 0 });
       expect(await postern(`init --upgrade ${folder}`)).toMatchObject({ code: 0 });
 
       expect(read(`${folder}/postern.yaml`)).toBe(before);
       for (const part of [edit, /ed25519:\S+/.exec(before)[0]]) expect(read(`${folder}/${edited}`)).toContain(part);
-      for (const project of [folder, `new-${name}`])
-        for (const [place, words] of Object.entries(names)) expectNames(at(`${project}/${place}`), words);
     },
   );
-
-  it('the manual, the schemas, the chart and the Terraform module keep their names', () => {
-    expectNames('docs', recorded.documented);
-    for (const [file, fields] of Object.entries(recorded.schemas))
-      expectNames(
-        file,
-        fields.map((field) => `"${field}"`),
-      );
-    expectNames(
-      'deploy/chart/templates',
-      recorded.chart.map((name) => `Values.${name}`),
-    );
-    expectTerraform(recorded, expectRecorded);
-  });
 }

@@ -1,4 +1,4 @@
-/** The built command, server and JavaScript API give what a release recorded. Each process starts at the time of the recording. */
+/** The built command and server give what a release recorded. Each process starts at the time of the recording. */
 import { execFile, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -11,11 +11,10 @@ import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { LAST_RELEASE } from '../support/releases.ts';
-import { RUNS_ALL } from '../support/runs-all.ts';
 import { NODE } from '../support/short-lived-node.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-/** Each command of these is always replayed. The recording of 0.8.0 has the most kinds of stored data. */
+/** Each command of these is replayed. The recording of 0.8.0 has the most kinds of stored data. */
 const WHOLE_RECORDINGS = [LAST_RELEASE.version, '0.8.0'];
 /** Of the other recordings, these commands are: they read the stored data of its format. */
 const READS_STORE = /^(status|verify|history|report|why|inspect|sync --dry-run|check --(selector|all))\b/;
@@ -220,37 +219,13 @@ export async function testRelease(
       if (recordedDenial) await expect.poll(denial, { timeout: 10_000 }).toEqual(kept(recordedDenial));
     });
 
-    const isWhole = RUNS_ALL || WHOLE_RECORDINGS.includes(release);
+    const isWhole = WHOLE_RECORDINGS.includes(release);
     it.each(recorded.commands.filter(([line]) => isWhole || READS_STORE.test(line)))('%s', command);
-
-    it('the JavaScript API keeps its names, types and results', async () => {
-      fs.mkdirSync(at('node_modules'));
-      fs.symlinkSync(resolve('.'), at('node_modules/postern'));
-      const { code, out, err } = await node(['program.mjs']);
-      expect(code, err).toBe(0);
-      expect(JSON.parse(out.trim().split('\n').at(-1))).toEqual(kept(recorded.json.library));
-      const types = fs.readFileSync('dist/library/index.d.mts', 'utf8');
-      expect(types.match(/\w+/g)).toEqual(expect.arrayContaining(recorded.types));
-    });
-
-    if (recorded.variables)
-      it('its variables are documented', () => {
-        const pages = fs.readdirSync('docs', { recursive: true }).filter((name) => name.endsWith('.md'));
-        const named = pages.flatMap(
-          (name) => fs.readFileSync(join('docs', name), 'utf8').match(/\b[A-Z][A-Z\d_]+/g) ?? [],
-        );
-        expect(named).toEqual(expect.arrayContaining(recorded.variables));
-      });
 
     it('its URLs follow a promotion, a rollback and the end of an exception', async () => {
       for (const write of recorded.writes ?? []) await command(...write);
       await serve(20);
       for (const [name, allowed] of Object.entries(afterWrites)) expect(await verdict(name), name).toBe(allowed);
-    });
-
-    it.each(Object.entries(recorded.files ?? {}))('%s keeps its names', (file, names) => {
-      const text = fs.readFileSync(file, 'utf8');
-      expect(names.filter((name) => !new RegExp(`\\b${name}\\b`).test(text))).toEqual([]);
     });
 
     more?.({

@@ -6,7 +6,6 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
 import { logins, registry } from './fixtures/0.10.0/registry.mjs';
-import { expectNames } from './kept-names.ts';
 import { afterInit, callsOf, KEY, testAnswers, testLaterCommands } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
@@ -45,8 +44,6 @@ function more(release) {
     const [header] = (await postern(line)).out.split(/\r?\n/);
     expect({ ...header.replaceAll('"', '').split(',') }).toMatchObject(recorded.json[line].columns);
   });
-
-  it('the manual keeps its names', () => expectNames('docs', recorded.documented));
 
   it('a sync takes the clusters as its own, and a rollback leaves the format', async () => {
     await serve(0);

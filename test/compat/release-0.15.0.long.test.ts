@@ -3,7 +3,8 @@
  * pattern of namespaces inside `connection`, and the channel `edge` has a bundle for Kubernetes 1.38.
  */
 import fs from 'node:fs';
-import { afterInit, callsOf, testAnswers, testLogLines, testNames } from './recorded-fleet.ts';
+import { testNames } from './kept-names.ts';
+import { afterInit, callsOf, testAnswers, testLogLines } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
 const { written, reviews } = JSON.parse(fs.readFileSync('test/compat/fixtures/0.15.0/reviews.json', 'utf8'));

@@ -36,11 +36,9 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
   const replay = ({ path, method, headers, body }) => send(path, method, headers, body && Buffer.from(body, 'base64'));
   const tokens = () => Promise.all(['violator, with the first token', 'violator'].map(verdict));
 
-  it('its project for GitOps can be upgraded, and a new one has the same files', async () => {
+  it('its project for GitOps can be upgraded', async () => {
     const before = read('gitops/postern.yaml');
-    for (const line of ['init fresh --gitops --store s3://postern-bundles', 'init --upgrade gitops'])
-      expect(await postern(line)).toMatchObject({ code: 0 });
-    expect(recorded.initFiles.filter((name) => !fs.existsSync(at(`fresh/${name}`)))).toEqual([]);
+    expect(await postern('init --upgrade gitops')).toMatchObject({ code: 0 });
     expect([read('gitops/postern.yaml'), fs.existsSync(at('gitops/postern/postern.mjs'))]).toEqual([before, true]);
   });
 

@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import { expect, it } from 'vitest';
-import { expectNames, expectTerraform, textOf } from './kept-names.ts';
+import { textOf } from './kept-names.ts';
 import { testRelease } from './recorded-release.ts';
 
 const FIXTURE = 'test/compat/fixtures/0.5.0';
@@ -14,31 +14,11 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
     fs.cpSync(`${FIXTURE}/store`, at('store'), { recursive: true });
   };
 
-  it('a new project has the same names, and an upgrade keeps the settings and the name', async () => {
+  it('an upgrade of its project keeps the settings', async () => {
     const before = read('gitops/postern.yaml');
-    for (const line of ['init fresh --gitops --name staging --store s3://postern-bundles', 'init --upgrade gitops'])
-      expect(await postern(line)).toMatchObject({ code: 0 });
 
-    for (const [place, names] of Object.entries(recorded.init)) expectNames(at(`fresh/${place}`), names);
-    expectNames(at('gitops/postern/argo-cd.yaml'), recorded.init['postern/argo-cd.yaml']);
+    expect(await postern('init --upgrade gitops')).toMatchObject({ code: 0 });
     expect(read('gitops/postern.yaml')).toBe(before);
-  });
-
-  it('the manual, the schemas and the chart keep their names', () => {
-    expectNames('docs', recorded.documented);
-    for (const [file, fields] of Object.entries(recorded.schemas))
-      expectNames(
-        file,
-        fields.map((field) => `"${field}"`),
-      );
-    expectNames(
-      'deploy/chart/templates',
-      recorded.chart.map((name) => `Values.${name}`),
-    );
-  });
-
-  it('the Terraform module keeps its variables, outputs and resources, and requires no further variable', () => {
-    expectTerraform(recorded, expectRecorded);
   });
 
   it('the requests of its senders and of its local copy get their answers', async () => {
@@ -81,19 +61,6 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
 
     const files = textOf(at('clusters/edge'));
     expect(recorded.manifests.filter((part) => !files.includes(part))).toEqual([]);
-  });
-
-  it.each([
-    ['0.4.0', '0.4.0/gitops/.github/workflows/policies.yml'],
-    ['0.5.0', '0.5.0/gitops/.github/workflows/policies-staging.yml'],
-  ])('the plan of the workflow of %s passes for a removed cluster that still reports', async (_, workflow) => {
-    const [plan] = /sync --dry-run[\w -]+\w/.exec(textOf(`test/compat/fixtures/${workflow}`));
-    fs.renameSync(at('fleet/edge.yaml'), at('edge.yaml'));
-    const { code, out, err } = await postern(plan);
-    fs.renameSync(at('edge.yaml'), at('fleet/edge.yaml'));
-
-    expect([0, 3], err + out).toContain(code);
-    expect(out).toContain('so its folder stays');
   });
 
   it('a rollback brings back the shorter list of an exception', async () => {

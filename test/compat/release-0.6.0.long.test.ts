@@ -15,7 +15,7 @@ import {
   onPlatform,
   platformsFor,
   posted,
-  testNames,
+  testProjectUpgrades,
 } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
@@ -64,8 +64,8 @@ function more(release) {
     );
   });
 
-  // Later recordings have such projects and names too.
-  if (RUNS_ALL) testNames(release);
+  // Later recordings have such projects too.
+  if (RUNS_ALL) testProjectUpgrades(release);
 
   it('`sync --refresh` has nothing to do until an item of the list has ended', async () => {
     const line = 'sync --refresh --dry-run --allow-stale';

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { parse, parseAllDocuments } from 'yaml';
+import { parse } from 'yaml';
 import { expectNames } from './kept-names.ts';
 import {
   afterInit,
@@ -17,7 +17,7 @@ import {
   onPlatform,
   testAnswers,
   testLogLines,
-  testNames,
+  testProjectUpgrades,
 } from './recorded-fleet.ts';
 import { kept, testRelease } from './recorded-release.ts';
 
@@ -95,21 +95,7 @@ function more(release) {
     expect(await json('check two.yaml -f copies', [1])).toMatchObject([{ result: 'denied' }, { result: 'allowed' }]);
   });
 
-  testNames(release);
-
-  it('the Action, the job for GitLab and the ServiceMonitor keep their inputs and defaults', () => {
-    const { inputs } = parse(read('projects/github/postern/check/action.yml'));
-    const { spec } = parseAllDocuments(read('projects/gitlab/postern/check/gitlab.yml'))[0].toJS();
-    const required = [
-      ...Object.keys(inputs).filter((name) => inputs[name].required),
-      ...Object.keys(spec.inputs).filter((name) => !('default' in spec.inputs[name])),
-    ];
-
-    expectRecorded('inputs of the Action', inputs);
-    expectRecorded('inputs of the job for GitLab', spec.inputs);
-    expect(['cluster', 'namespace', 'project']).toEqual(expect.arrayContaining(required));
-    expectRecorded('serviceMonitor', parse(fs.readFileSync('deploy/chart/values.yaml', 'utf8')).serviceMonitor);
-  });
+  testProjectUpgrades(release);
 
   it("the hook of an upgraded project reads that project's cluster-objects", () => {
     for (const file of ['fleet/prod.yaml', 'policies/own.yaml', 'policies/crd.yaml'])

@@ -13,7 +13,7 @@ import {
   testAnswers,
   testLaterCommands,
   testLogLines,
-  testNames,
+  testProjectUpgrades,
 } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
@@ -32,16 +32,12 @@ function addProjects(release) {
 }
 
 function more(release) {
-  const { json, at, serve, recorded, expectRecorded } = release;
+  const { json, at, serve, expectRecorded } = release;
 
   testAnswers(release, STATES);
   testLogLines(release);
   testLaterCommands(release);
-  testNames(release);
-
-  it('the package keeps its files', () => {
-    expect(recorded.paths.filter((path) => !fs.existsSync(path))).toEqual([]);
-  });
+  testProjectUpgrades(release);
 
   it('the requests of its sender get their answers', async () => {
     const replies = await onPlatform(release, 'worker', UPLOADS.at(-1).time, UPLOADS);

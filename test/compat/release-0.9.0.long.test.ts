@@ -4,7 +4,6 @@
  */
 import fs from 'node:fs';
 import { expect, it } from 'vitest';
-import { expectNames } from './kept-names.ts';
 import {
   afterInit,
   callsOf,
@@ -31,15 +30,11 @@ function addProjects(release) {
 }
 
 function more(release) {
-  const { json, at, serve, verdict, recorded, expectRecorded } = release;
+  const { json, at, serve, verdict, expectRecorded } = release;
 
   testAnswers(release, [{ project: '.', time: written, calls: callsOf(reviews) }]);
   testLogLines(release);
   testLaterCommands(release);
-
-  it('the manual keeps the codes of lint, the variables, the metrics and the events', () => {
-    expectNames('docs', [...recorded.codes, ...recorded.documented]);
-  });
 
   it('the requests of its sender get their answers', async () => {
     const replies = await onPlatform(release, 'worker', UPLOADS.at(-1).time, UPLOADS, 'requested');

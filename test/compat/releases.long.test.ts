@@ -3,7 +3,6 @@ import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import fastJsonPatch from 'fast-json-patch';
 import { describe, expect, it } from 'vitest';
-import { withFormerNames } from '#apps/cli/arguments.ts';
 import { loadVerbs } from '#apps/cli/commands.ts';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
 import { loadProject, openProjectStore } from '#fleet/project';
@@ -11,6 +10,7 @@ import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
 import { fileStore } from '#runtime/store/fs.ts';
 import { testIo } from '../support/fake-io.ts';
+import { LAST_RELEASE } from '../support/releases.ts';
 import { runPostern } from '../support/run-postern.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -60,9 +60,7 @@ describe('format-1-unsigned', () => {
   it('its store is served, with its metric', async () => {
     const ask = serve(fileStore((await copyOf('format-1-unsigned')).store));
     expect((await ask('/readyz')).status).toBe(200);
-    expect(await (await ask('/metrics')).text()).toContain(
-      'postern_refreshes_total{cluster="prod",result="changed"} 1',
-    );
+    expect(await (await ask('/metrics')).text()).toContain('postern_checks_total{cluster="prod",result="changed"} 1');
   });
 
   it('`inspect --store` and `compile --publish` work on it', async () => {
@@ -113,24 +111,11 @@ describe.each(['format-1', 'format-2', 'format-3'])('%s', (release) => {
   });
 });
 
-describe.each([
-  'format-1',
-  'format-2',
-  '0.1.0',
-  '0.2.0',
-  '0.3.0',
-  '0.4.0',
-  '0.6.0',
-  '0.7.0',
-  '0.8.0',
-  '0.9.0',
-  '0.10.0',
-  '0.15.0',
-])('%s', (release) => {
+describe(LAST_RELEASE.version, () => {
   it('its commands and flags are all there', async () => {
-    const recorded = JSON.parse(await (await copyOf(release)).read('verbs.json'));
+    const recorded = JSON.parse(await (await copyOf(LAST_RELEASE.version)).read('verbs.json'));
     for (const [name, flags] of Object.entries(recorded)) {
-      const present = { help: { short: 'h' }, ...withFormerNames(VERBS.find((verb) => verb.name === name).flags) };
+      const present = { help: { short: 'h' }, ...VERBS.find((verb) => verb.name === name).flags };
       for (const [flag, choices] of Object.entries(flags)) {
         const [, short, long] = /^(?:-(\w), )?--(.+)$/.exec(flag);
         expect(present[long], `${name} ${flag}`).toMatchObject({

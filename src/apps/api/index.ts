@@ -1,4 +1,4 @@
-/** `import … from 'postern'`. Every name is a promise to later releases; api.d.ts documents them. */
+/** `import … from 'postern'`. api.d.ts documents each name, so users' programs rely on it. */
 
 export { version } from '#authoring/output';
 export { InputError } from '#engine/diagnostics';

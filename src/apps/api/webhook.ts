@@ -15,8 +15,6 @@ const LIBRARY: NodeEntry = {
     POSTERN_UNSEALING_KEY_SECRET: 'pass the value of that secret as POSTERN_UNSEALING_KEY',
     POSTERN_REGISTRY_AUTH_SECRET: 'pass the value of that secret as POSTERN_REGISTRY_AUTH',
   },
-  // Up to 0.11.0 the library read neither setting, and a program that started then must still start.
-  isLenient: true,
 };
 
 export const createWebhook: typeof Api.createWebhook = async (variables) => {

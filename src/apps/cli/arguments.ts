@@ -14,10 +14,6 @@ export interface Flag {
   /** All allowed values. */
   readonly choices?: readonly string[];
   readonly help: string;
-  /** Whether the help leaves the flag out. Such a flag only keeps older scripts working. */
-  readonly hidden?: boolean;
-  /** The name that a switch had in an earlier release. That still works. */
-  readonly formerly?: string;
 }
 
 /** A command line. `Name` is the flags that may be read, so a flag that the command lacks is a type error. */
@@ -34,7 +30,7 @@ export function readArguments(
   flags: Readonly<Record<string, Flag>>,
   warn: (text: string) => void,
 ): Arguments<string> {
-  const { values, positionals } = parse(args, withFormerNames(flags), warn);
+  const { values, positionals } = parse(args, flags, warn);
   for (const [name, { choices }] of Object.entries(flags)) {
     const value = values[name];
     if (choices && typeof value === 'string' && !choices.includes(value)) {
@@ -51,18 +47,8 @@ export function readArguments(
       const value = values[name];
       return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
     },
-    given: (name) => (values[name] ?? values[flags[name]?.formerly ?? name]) !== undefined,
+    given: (name) => values[name] !== undefined,
   };
-}
-
-/** Adds a hidden flag for each former name that the command does not list itself. */
-export function withFormerNames(flags: Readonly<Record<string, Flag>>): Readonly<Record<string, Flag>> {
-  const former = Object.entries(flags).flatMap(([name, { formerly }]) =>
-    formerly === undefined || formerly in flags
-      ? []
-      : [[formerly, { help: `the former name of --${name}`, hidden: true }] as const],
-  );
-  return { ...flags, ...Object.fromEntries(former) };
 }
 
 /** A suggestion for a name that is misspelt or cut short; `undefined` when no known name is similar. */
@@ -72,8 +58,7 @@ export function didYouMean(name: string, known: readonly string[], prefix = ''):
 }
 
 function unknownFlag(written: string, name: string, flags: Readonly<Record<string, Flag>>): InputError {
-  const visible = Object.keys(flags).filter((one) => !flags[one]?.hidden);
-  const hint = didYouMean(name, visible, '--') ?? '`--help` lists the flags';
+  const hint = didYouMean(name, Object.keys(flags), '--') ?? '`--help` lists the flags';
   return new InputError(`unknown flag \`${written}\`; ${hint}`);
 }
 

@@ -3,7 +3,7 @@
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { Flag } from './arguments.ts';
-import { visibleFlags } from './help.ts';
+import { flagsOf } from './help.ts';
 import { defineVerb, type ListedVerb, type Verb } from './verb.ts';
 
 const SHELLS = new Map(Object.entries({ bash, zsh, fish }));
@@ -40,7 +40,7 @@ function quoted(text: string): string {
 
 function bash(commands: readonly ListedVerb[]): string {
   const cases = commands.flatMap((command) => {
-    const flags = Object.entries(visibleFlags(command));
+    const flags = Object.entries(flagsOf(command));
     const values = flags.flatMap(([name, flag]) => {
       const patterns = spellings(name, flag).map((spelling) => `${command.name},${spelling},*`);
       return flag.choices ? [`${patterns.join('|')}) words=${quoted(flag.choices.join(' '))} ;;`] : [];
@@ -70,7 +70,7 @@ function zsh(commands: readonly ListedVerb[]): string {
   };
   const cases = commands.map(
     (command) =>
-      `${command.name}) _arguments ${Object.entries(visibleFlags(command)).flatMap(specs).join(' ')} '*:file:_files' ;;`,
+      `${command.name}) _arguments ${Object.entries(flagsOf(command)).flatMap(specs).join(' ')} '*:file:_files' ;;`,
   );
   return `_postern() {
   local -a names=(${commands.map(({ name, summary }) => quoted(`${name}:${summary}`)).join(' ')})
@@ -88,7 +88,7 @@ compdef _postern postern
 function fish(commands: readonly ListedVerb[]): string {
   const lines = commands.flatMap((command) => [
     `-n __fish_use_subcommand -f -a ${command.name} -d ${quoted(command.summary)}`,
-    ...Object.entries(visibleFlags(command)).map(([name, { short, value, choices, help }]) =>
+    ...Object.entries(flagsOf(command)).map(([name, { short, value, choices, help }]) =>
       [
         `-n '__fish_seen_subcommand_from ${command.name}' -l ${name} -d ${quoted(help)}`,
         ...(short ? [`-s ${short}`] : []),

@@ -1,6 +1,6 @@
 /** The text of `--help`. */
 import { COLUMNS, wrap } from '#authoring/output/layout.ts';
-import { type Flag, withFormerNames } from './arguments.ts';
+import type { Flag } from './arguments.ts';
 import type { Commands, ListedVerb, Verb } from './verb.ts';
 
 export const EXIT_CODES =
@@ -9,11 +9,6 @@ export const EXIT_CODES =
 /** The flags of a command, with `--help`. */
 export function flagsOf({ flags }: Pick<Verb, 'flags'>): Readonly<Record<string, Flag>> {
   return { ...flags, help: { short: 'h', help: 'show this help' } };
-}
-
-/** The flags that help and completion offer. */
-export function visibleFlags(verb: Pick<Verb, 'flags'>): Readonly<Record<string, Flag>> {
-  return Object.fromEntries(Object.entries(flagsOf(verb)).filter(([, { hidden }]) => !hidden));
 }
 
 export function overview(byTitle: Readonly<Record<string, Commands>>, showsAll: boolean): string {
@@ -31,15 +26,15 @@ export function overview(byTitle: Readonly<Record<string, Commands>>, showsAll: 
     '',
     ...groups,
     showsAll
-      ? '`postern help <command> --all` also shows the flags that keep older scripts working.'
+      ? '`postern <command> --help` shows flags and examples.'
       : '`postern <command> --help` shows flags and examples. `postern help --all` lists rarer commands.',
     EXIT_CODES,
     '',
   ].join('\n');
 }
 
-/** Formats a command's help. With `showsAll`, it has the hidden flags and the former names too. */
-export function formatVerbHelp(verb: ListedVerb, showsAll: boolean): string {
+/** Formats a command's help. */
+export function formatVerbHelp(verb: ListedVerb): string {
   const { name, usage, summary, description, examples } = verb;
   return [
     `postern ${name}: ${summary}`,
@@ -48,7 +43,7 @@ export function formatVerbHelp(verb: ListedVerb, showsAll: boolean): string {
     '',
     ...wrap(description),
     '',
-    ...flagLines(verb, showsAll),
+    ...flagLines(verb),
     '',
     'examples:',
     ...examples.flatMap(([command, what]) => [`  # ${what}`, ...command.split('\n').map((line) => `  ${line}`)]),
@@ -56,8 +51,8 @@ export function formatVerbHelp(verb: ListedVerb, showsAll: boolean): string {
   ].join('\n');
 }
 
-function flagLines({ flags, usualFlags }: Verb, showsAll: boolean): readonly string[] {
-  const shown = Object.entries(showsAll ? withFormerNames(flagsOf({ flags })) : visibleFlags({ flags }));
+function flagLines({ flags, usualFlags }: Verb): readonly string[] {
+  const shown = Object.entries(flagsOf({ flags }));
   if (!usualFlags) return flagTable(shown);
 
   const usual = usualFlags.flatMap((name) => shown.filter(([flag]) => flag === name));

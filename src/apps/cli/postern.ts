@@ -48,7 +48,7 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
   const verb = await loadVerb(command);
   const parsed = isHelp ? undefined : readArguments(rest, flagsOf(verb), (text) => io.err(`warning: ${text}\n`));
   if (!parsed || parsed.given('help')) {
-    io.out(withTerms(formatVerbHelp(verb, showsAll)));
+    io.out(withTerms(formatVerbHelp(verb)));
     return 0;
   }
 

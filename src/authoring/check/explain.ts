@@ -146,14 +146,13 @@ function changeLines({ original, mutated }: Admission, io: Io): readonly string[
   return ['', paint(io, 'bold', 'All changes:'), ...lines];
 }
 
-/** Builds an object's item in the JSON output. Users' scripts read it, so `isAboutPods` stays beside `dependent`. */
+/** Builds an object's item in the JSON output. */
 function explanationRow(result: ObjectResult, stories: readonly Story[]): object {
   return {
     ...(isSkipped(result)
       ? skippedRow(result)
       : { object: result.name, result: result.result, notes: result.notes, ...patchFields(result) }),
     stories: stories.map(({ dependent, isRestart, applications }) => ({
-      isAboutPods: dependent === 'Pod',
       dependent,
       isRestart,
       policies: applications.map(plainStory),

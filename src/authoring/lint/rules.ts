@@ -12,7 +12,6 @@ import { differingBindings } from './split-bindings.ts';
 import { staleRoots } from './stale-roots.ts';
 import { findTraps } from './traps/index.ts';
 import { type FilteringCluster, lintUnfilteredBindings } from './unfiltered.ts';
-import { unselectedClusters } from './unselected-clusters.ts';
 import { lintWebhooks } from './webhooks/lint.ts';
 
 interface LintInput {
@@ -46,7 +45,6 @@ export const RULES: readonly LintRule[] = [
   ifCompiled(({ documents }, compiled) => deniedBeforeRepair(documents, compiled)),
   ({ documents }) => differingBindings(documents),
   ({ documents, declared }) => fleetSlips(documents, declared),
-  ({ documents, declared }) => unselectedClusters(documents, declared),
   ({ documents, compiled, now }) => staleRoots(documents, compiled?.attestors ?? [], now),
   ({ documents, compiled, now }) => expiredExceptions(documents, compiled?.exceptions ?? [], now),
 ];

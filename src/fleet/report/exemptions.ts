@@ -16,21 +16,15 @@ export interface ExemptionList {
   readonly exemptions: readonly ExemptionRow[];
   /** The clusters whose exemptions could not be read. */
   readonly unknown: readonly { readonly cluster: string; readonly problem: string }[];
-  /** Set if the project has a policy from an import that did not mark all of its exceptions. */
-  readonly hasEarlierImports?: true;
 }
 
 const NOT_LISTED =
   "Not listed: a policy's own selectors, conditions and params, and clusters that are suspended as a whole.";
-const HIDDEN_BY_IMPORT =
-  "An import by postern 0.9.0 or earlier also hides the PolicyExceptions that read a namespace's labels, " +
-  'or name Pod Security controls, images or values: import those again.';
 
 /** Builds the list. An exemption that is the same in several clusters is one row. */
 export function exemptionList(
   clusters: readonly ClusterExemptions[],
   records: readonly ClusterViolations[],
-  hasEarlierImports = false,
 ): ExemptionList {
   const uses = new Map(records.map(({ cluster, batch }) => [cluster, lastUses(batch)]));
   const found = clusters.flatMap((one) =>
@@ -48,7 +42,6 @@ export function exemptionList(
   return {
     exemptions: rows.sort(byEnd),
     unknown: clusters.filter((one) => 'problem' in one),
-    ...(hasEarlierImports && { hasEarlierImports }),
   };
 }
 
@@ -75,10 +68,10 @@ export function policiesText({ policies }: ExemptionRow): string {
 }
 
 /** Sentences that say what the list lacks. */
-export function exemptionNotes({ unknown, hasEarlierImports }: ExemptionList): readonly string[] {
+export function exemptionNotes({ unknown }: ExemptionList): readonly string[] {
   return [
     ...unknown.map(({ cluster, problem }) => `The exemptions of ${cluster} are not known: ${problem}`),
-    hasEarlierImports ? `${NOT_LISTED} ${HIDDEN_BY_IMPORT}` : NOT_LISTED,
+    NOT_LISTED,
   ];
 }
 

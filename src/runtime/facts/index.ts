@@ -44,7 +44,6 @@ export {
   holdsLookup,
   holdsScope,
   isEmptyScope,
-  isReadByOlderRelease,
   isSecret,
   joinScopes,
   listsNamespaces,

@@ -12,7 +12,6 @@ import {
   type CompiledLookup,
   type CompiledParamKind,
   type CompiledPolicies,
-  expressionsOf,
   isAlwaysBundled,
   type ParamNeed,
   requirements,
@@ -36,23 +35,7 @@ function findScope(compiled: CompiledPolicies): FactsScope {
   const params = allPolicies(compiled).flatMap(({ paramKind, bindings }) =>
     bindings.flatMap(({ paramRef }) => paramScopeOf(compiled, paramKind, paramRef) ?? []),
   );
-  return joinScopes([
-    {
-      namespaces: namespaces || isReadByOlderRelease(compiled, 'namespaceObject'),
-      access: access.length > 0,
-      params,
-      lookups,
-    },
-  ]);
-}
-
-/**
- * Up to 0.10.0, a function and a sender take each such word in a policy for a read, also in a string or a comment. That
- * function then needs the namespace for its verdict, and that sender lists roles for its audit.
- */
-export function isReadByOlderRelease(compiled: CompiledPolicies, name: 'namespaceObject' | 'authorizer'): boolean {
-  const bound = allPolicies(compiled).filter(({ bindings }) => bindings.length > 0);
-  return bound.flatMap(expressionsOf).some(({ source }) => source.includes(name));
+  return joinScopes([{ namespaces, access: access.length > 0, params, lookups }]);
 }
 
 /** What one binding asks of a cluster; `undefined` if it has no params, or finds them among the policies. */

@@ -26,8 +26,6 @@ export interface NodeEntry {
   readonly warn: (message: string) => void;
   /** The variables that this entry does not honour, each with advice. One that is set gets a warning. */
   readonly ignored?: Readonly<Record<string, string>>;
-  /** Whether a secrets folder or a registry identity that cannot be used is only a warning. */
-  readonly isLenient?: boolean;
   /** Gets the variables of the secrets folder, and later each renewed credential. */
   readonly exportTo?: NodeJS.Dict<string>;
 }
@@ -46,7 +44,7 @@ export interface NodeSettings {
 /** Reads the variables and the secrets folder. It changes only `entry.exportTo`. Throws for a wrong value. */
 export function readNodeSettings(given: object, entry: NodeEntry): NodeSettings {
   const ownVariables = withoutIgnored(given, entry);
-  const secrets = readOrWarn(() => readSecretFiles(ownVariables), entry) ?? {};
+  const secrets = readSecretFiles(ownVariables);
   const variables = { ...ownVariables, ...secrets };
 
   const settings = readSettings(variables, entry.write);
@@ -60,7 +58,7 @@ export function readNodeSettings(given: object, entry: NodeEntry): NodeSettings 
 
   return {
     app: { ...settings, platform, tracer: OPEN_TELEMETRY },
-    credentials: readOrWarn(() => withRegistryIdentity(logins, variables), entry) ?? logins,
+    credentials: withRegistryIdentity(logins, variables),
     unsealingKey: readUnsealingKey(variables),
     async openStore(builtIn) {
       const address = readVariableText(variables, 'POSTERN_STORE');
@@ -88,15 +86,4 @@ function warnOfCloudSecrets(secrets: object, { warn }: NodeEntry): void {
   const advice =
     'use the environment, or for an S3 key the files POSTERN_STORE_ACCESS_KEY_ID and POSTERN_STORE_SECRET_ACCESS_KEY';
   warn(`the cloud's SDK cannot see ${names.join(', ')} in POSTERN_SECRETS_DIR: ${advice}`);
-}
-
-/** Calls `read`. For a lenient entry, an error becomes a warning and `undefined`. */
-function readOrWarn<T>(read: () => T, { isLenient, warn }: NodeEntry): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (!isLenient) throw error;
-    warn(`${(error as Error).message}. The function starts without this setting`);
-    return undefined;
-  }
 }

@@ -100,15 +100,16 @@ it('reads the secrets folder and no port, and leaves `process.env` alone', async
   expect(console.warn).not.toHaveBeenCalled();
 });
 
-it.each(['POSTERN_SECRETS_DIR', 'POSTERN_REGISTRY_IDENTITY', 'POSTERN_RESERVE', 'POSTERN_TLS_CLIENT_CA'])(
-  'starts with a warning if it cannot use %s',
-  async (name) => {
-    const { webhook } = await start({ [name]: 'nonsense' });
-
-    expect(console.warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(name));
-    expect((await webhook.fetch(post())).status).toBe(200);
-  },
+it.each(['POSTERN_SECRETS_DIR', 'POSTERN_REGISTRY_IDENTITY'])('does not start with a wrong %s', (name) =>
+  expect(start({ [name]: 'nonsense' })).rejects.toThrow(name),
 );
+
+it.each(['POSTERN_RESERVE', 'POSTERN_TLS_CLIENT_CA'])('starts with a warning if it cannot use %s', async (name) => {
+  const { webhook } = await start({ [name]: 'nonsense' });
+
+  expect(console.warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(name));
+  expect((await webhook.fetch(post())).status).toBe(200);
+});
 
 it("warns of a secret that only a cloud's SDK would read, without its value", async () => {
   const POSTERN_SECRETS_DIR = temporaryFolder('secrets');

@@ -54,12 +54,6 @@ it('a command with many flags shows at most ten before the less common ones', as
   expect(await printed('sync', '--help')).toMatch(/--dry-run.*less common flags:.*--take-over/s);
 });
 
-it('the former name of a flag is only in the whole help', async () => {
-  for (const name of ['publish', 'promote']) expect(await printed(name, '--help')).toContain('--allow-removal');
-  expect(await printed('sync', '--help')).not.toContain('--allow-removal');
-  expect(await printed('help', 'sync', '--all')).toMatch(/--allow-removal +the former name of --allow-any-loss/);
-});
-
 it('only the messages of hidden commands name a hidden command', () => {
   const ofHidden =
     /apps\/cli\/((connect\/(connect|rotate|facts|clusters|explain|write-files|flags)|fleet\/(given-bundle|publish|pull|reserve|verify)|check\/(diff|upgrade-check)|migrate\/export|editor\/lsp|pages\/playground|compile|inspect|eval|completion))\.ts|sync\/by-hand\.ts|scaffold\/files\.ts/;

@@ -243,7 +243,7 @@ it('a merge removes a policy, and a rollback brings it back', async () => {
 });
 
 it('an export and a rotation work from outside the source ranges', async () => {
-  await postern('sync', '--republish', '--allow-removal', '--out', at('export'));
+  await postern('sync', '--republish', '--allow-any-loss', '--out', at('export'));
   await postern('sync', '--rotate');
   expect(await runJob('doctor')).toContain('enforcing');
   expect(account.refused).toEqual([]);

@@ -137,7 +137,7 @@ it('a cluster gets its policies from the Worker', async () => {
   };
   await rm(join(folder, 'policies', 'latest-tag'), { recursive: true });
   await run(join(root, 'dist/postern.mjs'), ['add', 'probes', '--to', join(folder, 'policies')], options);
-  await postern('publish', '--allow-removal');
+  await postern('publish', '--allow-any-loss');
   await copy();
   await soon(async () => expect(await warning()).not.toContain('without a fixed version'));
   await postern('rollback', 'stable');

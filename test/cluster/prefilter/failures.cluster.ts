@@ -36,7 +36,7 @@ it('each request ends as `status` and `check --outage` have said', async () => {
   await project.declare({ prod: { prefilter: true } });
   for (const { manifests } of [revisionOf(SEED, SIZE), revision]) {
     await project.setPolicies(manifests);
-    await project.run('postern sync --allow-removal');
+    await project.run('postern sync --allow-any-loss');
   }
   const [status] = JSON.parse(await project.run('postern status -o json 2> /dev/null')).clusters;
   const rehearsal = await project.run('postern check pods.json --cluster prod --outage -o json 2> /dev/null || true');

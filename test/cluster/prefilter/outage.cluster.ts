@@ -92,7 +92,7 @@ it.skipIf(!(await programsOf(CONTROLLERS_VERSION)))('an outage refuses violators
   await project.setPolicies(rules, policy('no-maps', 'false'));
   await project.run('cp drafts.yaml policies && postern sync');
   await project.setPolicies(rules);
-  await project.run('cp drafts.yaml policies && postern sync --allow-removal');
+  await project.run('cp drafts.yaml policies && postern sync --allow-any-loss');
   // The rehearsal lists no workload, and the outage that follows agrees.
   await project.run('postern check --outage --context prod');
   await project.stopFunction();

@@ -1,12 +1,10 @@
 /**
  * A team's life by docs/start/production.md: the test runs the commands of that page. docs/reference/tested.md says which parts are real.
- * Each test goes on from the one before. `production-upgrade.cluster.ts` has a team that began with 0.3.0.
+ * Each test goes on from the one before.
  */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { loadProject } from '#fleet/project';
-import { olderTemplates } from '#fleet/scaffold/upgrade/older-templates.ts';
-import { readPresentProject } from '#fleet/scaffold/upgrade/present.ts';
 import { patternOf } from '../../support/documentation.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { soon } from '../harness/soon.ts';
@@ -186,32 +184,6 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     expect(await team.pod('prod', VIOLATOR)).toBe('admitted');
     await team.dispatch((await manual('Change the policies'))[2]);
     await team.expectHealthy();
-  });
-
-  it('with the workflow of 0.5.0, new credentials take one merge, and end the old token', async () => {
-    const { values, platform } = await readPresentProject(
-      await loadProject(`${world.clone}/admission`),
-      '.',
-      undefined,
-      testIo(),
-    );
-    const templates = await olderTemplates('.', platform, values);
-    await team.edit(WORKFLOW, () => templates[WORKFLOW]);
-    await team.run('rm postern/templates.json');
-
-    const webhook = () =>
-      team.run(
-        "kubectl --context prod get validatingwebhookconfiguration postern -o 'jsonpath={.webhooks[0].clientConfig.url}'",
-      );
-    const call = (url) =>
-      team.run(
-        `curl -s -o /dev/null -w '%{http_code}' --cacert ${world.authority} -H 'Content-Type: application/json' -d '{}' ${url}`,
-      );
-    const before = await webhook();
-    await team.run('postern join prod --context prod --rotate');
-    await team.merge();
-    await team.expectHealthy();
-    await soon(async () => expect([await call(before), await call(await webhook())]).toEqual(['404', '400']));
   });
 
   it('an upgrade replaces the workflow and the sender, and keeps the key that CI has', async () => {

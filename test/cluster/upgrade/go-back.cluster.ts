@@ -5,20 +5,12 @@ import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../compiler/webhook/api-client.ts';
 import { mutation, object, policy, withParam } from '../../support/fixtures/manifests.ts';
-import { commitOf, LAST_RELEASE, RELEASES } from '../../support/releases.ts';
-import { RUNS_ALL } from '../../support/runs-all.ts';
+import { LAST_RELEASE } from '../../support/releases.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { freePort } from '../harness/cluster.ts';
 import { oldRelease } from '../harness/old-release.ts';
 import { listOf, openShell } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
-
-const TREE = 'this tree';
-/** Each is `[newer, older]`. */
-const PAIRS = [[TREE, LAST_RELEASE.version]];
-if (RUNS_ALL) PAIRS.push(...RELEASES.slice(1).map((older, index) => [RELEASES[index].version, older.version]));
-
-const commandOf = (version) => (version === TREE ? resolve('dist/postern.mjs') : oldRelease(commitOf(version)));
 
 /** The commands of each numbered step that has any. `facts watch` is the sender, which `restartSender` runs. */
 const [SECTION] = readFileSync('docs/operate/upgrade.md', 'utf8').split('\n## Go back\n')[1].split('\n## ');
@@ -90,9 +82,9 @@ function controllersOf(prod, { run, start, write }) {
   };
 }
 
-it.for(PAIRS)('from %s to %s', async (pair, { skip }) => {
-  const [newer, older] = await Promise.all(pair.map(commandOf));
-  if (!newer || !older) skip();
+it(`from this tree to ${LAST_RELEASE.version}`, async ({ skip }) => {
+  const newer = resolve('dist/postern.mjs');
+  const older = (await oldRelease(LAST_RELEASE.commit)) ?? skip();
   const prod = await borrowCluster();
   const api = connect({ url: prod.url, token: 'admin' });
   onTestFinished(() => prod.stop().then(api.close));
@@ -133,8 +125,7 @@ it.for(PAIRS)('from %s to %s', async (pair, { skip }) => {
   await deployFunction();
   await deliver(newer, ['sync']);
   await expectVerdicts('the upgrade');
-  // Snapshots have had a base since 0.7.0.
-  if (pair[0] !== '0.6.0') await soon(() => run('ls store/facts/prod/base-*'));
+  await soon(() => run('ls store/facts/prod/base-*'));
 
   await deliver(newer, STEPS[0], older);
   await expectEnforcing(newer);

@@ -3,7 +3,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startBucket } from '../../hosts/common.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
-import { commitOf, LAST_RELEASE } from '../../support/releases.ts';
+import { LAST_RELEASE } from '../../support/releases.ts';
 import { RUNS_ALL } from '../../support/runs-all.ts';
 import { oldRelease } from '../harness/old-release.ts';
 import { listOf } from '../harness/project.ts';
@@ -15,11 +15,8 @@ import { GIT, teamOf } from './team.ts';
 
 const BANNED = deniedBy('banned-images');
 
-/** The roles of 0.7.0 lack a right for `mutateFirst`, and its copies of shipped policies need an update. */
-const VERSIONS = [LAST_RELEASE.version, ...(RUNS_ALL ? ['0.7.0'] : [])];
-
-it.for(VERSIONS)('a fleet of %s gives no wrong verdict in its upgrade and a bad night', async (version, { skip }) => {
-  const old = (await oldRelease(commitOf(version))) ?? skip();
+it(`a fleet of ${LAST_RELEASE.version} gives no wrong verdict in its upgrade and a bad night`, async ({ skip }) => {
+  const old = (await oldRelease(LAST_RELEASE.commit)) ?? skip();
   const { bucket, storeAddress, storeVariables } = await startBucket();
   onTestFinished(() => bucket.close());
   for (const [name, value] of Object.entries(storeVariables)) vi.stubEnv(name, value);
@@ -58,17 +55,12 @@ it.for(VERSIONS)('a fleet of %s gives no wrong verdict in its upgrade and a bad 
   await step('upgrade', {}, async () => {
     const configMapTraffic = await upgrade(fleet);
     await configMapTraffic.stop();
-    const updated = version === '0.7.0' ? /default-resource-requests is updated/ : /requests is (updated|up to date)/;
-    expect(await run('postern add --update')).toMatch(updated);
+    expect(await run('postern add --update')).toMatch(/requests is (updated|up to date)/);
     expect(await merge('Upgrade')).toMatch(/istio-sidecar-injector mutates pods before postern.*`mutateFirst: true`/);
   });
 
   await run(`echo 'mutateFirst: true' >> postern.yaml`);
-  if (version === '0.7.0')
-    await step('switch the order with the old roles', {}, async () => {
-      expect(await merge('Mutate first', 'failure')).toContain('apply the output of `postern sync --roles sync` again');
-    });
-  else await run(`${GIT} add .; ${GIT} commit -qm 'Mutate first'`);
+  await run(`${GIT} add .; ${GIT} commit -qm 'Mutate first'`);
 
   await step('switch the order', { batch: WITH_SIDECAR }, async () => {
     await applyRoles('postern');
@@ -114,7 +106,7 @@ it.for(VERSIONS)('a fleet of %s gives no wrong verdict in its upgrade and a bad 
   });
 });
 
-it.runIf(RUNS_ALL)('a fleet of ff4c1a5 gives no wrong verdict during its upgrade', async ({ skip }) => {
+it.runIf(RUNS_ALL)('clusters that 0.1.0 has set up are taken over without a wrong verdict', async ({ skip }) => {
   const fleet = await openFleet((await oldRelease('ff4c1a5')) ?? skip());
   const { old, dev, run, write } = fleet;
   await run(`${old} sync`);

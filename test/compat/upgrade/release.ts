@@ -2,15 +2,13 @@
 import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { oldRelease } from '../../cluster/harness/old-release.ts';
-import { RELEASES } from '../../support/releases.ts';
+import { LAST_RELEASE } from '../../support/releases.ts';
 import { NODE } from '../../support/short-lived-node.ts';
 
-/** The last release. `npm run release:check` sets the variable to 2, for the release before that. */
-const RELEASE = RELEASES[Number(process.env.POSTERN_TEST_RELEASES_BACK ?? 1) - 1];
-export const VERSION = RELEASE.version;
+export const VERSION = LAST_RELEASE.version;
 
 /** The paths of the two commands. `OLD` is `undefined` in a clone without history. */
-export const OLD = await oldRelease(RELEASE.commit);
+export const OLD = await oldRelease(LAST_RELEASE.commit);
 export const NEW = resolve('dist/postern.mjs');
 
 export const SEED = Number(process.env.POSTERN_TEST_SEED ?? 1);

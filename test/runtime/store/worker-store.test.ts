@@ -45,7 +45,7 @@ it('the Worker before the bucket lists keys', async () => {
   expect(await response.json()).toEqual({ objects: expect.arrayContaining([{ key: 'violations/prod/2.gz', etag }]) });
 });
 
-it('the Worker before the bucket serves a function of 0.13.0, which reads an object at once', async () => {
+it('the Worker before the bucket lets the function read an object at once', async () => {
   await (await miniflare.getR2Bucket('BUNDLES', 'store')).put('facts/whole', 'bytes');
   expect(await (await miniflare.dispatchFetch('http://localhost/read')).text()).toBe('bytes');
 });

@@ -2,7 +2,6 @@
 import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { unselectedClusters } from '#authoring/lint/unselected-clusters.ts';
 import { openFolder } from '#importer/folder/import-folder.ts';
 import { saveImport } from '#importer/folder/save-import.ts';
 import { settings } from '../../importer/documents.ts';
@@ -177,19 +176,6 @@ it('a later cluster within the selector gets what all had, without the exception
   expect([await verdictsIn('late'), await verdictsIn('dev')]).toEqual([
     [true, false],
     [true, false],
-  ]);
-});
-
-it('lint names a cluster that an earlier import gives no version', async () => {
-  const move = createMove({ a: [policyOf('team')], b: [policyOf('team'), exceptionFrom('team')] });
-  await move.runImport();
-  const declared = { a: { labels: { 'imported-from': 'a' } }, late: {} };
-  expect(unselectedClusters(await move.readProject(), declared)).toEqual([]);
-
-  const file = 'team-team/binding.yaml';
-  writeFileSync(join(move.out, file), textOf(move, file).replace('notin (b)', 'in (a)'));
-  expect(unselectedClusters(await move.readProject(), declared)).toMatchObject([
-    { message: expect.stringMatching(/team is bound to late$/) },
   ]);
 });
 

@@ -26,7 +26,7 @@ export const doctor: Verb = defineVerb({
   flags: {
     project: PROJECT_FLAG,
     context: CONTEXT_FLAG,
-    all: { help: 'all clusters, as without a name', hidden: true },
+    all: { help: 'all clusters, as without a name' },
     notify: { help: 'post failures to the chat webhook in POSTERN_NOTIFY_URL; from 08:00 to 09:00 UTC also warnings' },
     output: { short: 'o', value: 'format', choices: ['text', 'json'], help: 'format of the report' },
   },

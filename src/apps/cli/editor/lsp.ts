@@ -13,7 +13,7 @@ export const lsp: Verb = defineVerb({
   flags: {
     stdio: { help: 'changes nothing; many editors add it' },
     // The library of the protocol reads this one from the command line itself.
-    clientProcessId: { value: 'pid', help: 'end when this process has ended', hidden: true },
+    clientProcessId: { value: 'pid', help: 'end when this process has ended' },
   },
   examples: [['postern lsp', 'what an editor starts']],
   async run(_, io): Promise<ExitCode> {

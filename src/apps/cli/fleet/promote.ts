@@ -4,7 +4,7 @@ import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { FAILING_FLAG, fleetOf, STALE_FLAG } from '../fleet-flags.ts';
 import { defineVerb, type Verb } from '../verb.ts';
-import { ALLOW_UNDECIDED, MOVE_FLAGS, runMove } from './run-move.ts';
+import { MOVE_FLAGS, runMove } from './run-move.ts';
 
 export const promote: Verb = defineVerb({
   name: 'promote',
@@ -17,12 +17,9 @@ export const promote: Verb = defineVerb({
     ...MOVE_FLAGS,
     'allow-any-loss': {
       help: 'promote although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster',
-      formerly: 'allow-removal',
     },
-    'allow-removal': { help: 'the former name of --allow-any-loss' },
     'allow-failing': FAILING_FLAG,
     'allow-stale': STALE_FLAG,
-    'allow-undecided': ALLOW_UNDECIDED,
   },
   examples: [
     ['postern promote staging stable', 'what runs in staging goes to all clusters of stable'],

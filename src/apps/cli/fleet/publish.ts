@@ -12,7 +12,7 @@ import { KUBERNETES_FLAG } from '../kubernetes-version.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { buildBundle } from './build-bundle.ts';
 import { readGivenBundle } from './given-bundle.ts';
-import { ALLOW_UNDECIDED, MOVE_FLAGS, runMove } from './run-move.ts';
+import { MOVE_FLAGS, runMove } from './run-move.ts';
 
 export const publishVerb: Verb = defineVerb({
   name: 'publish',
@@ -32,12 +32,9 @@ export const publishVerb: Verb = defineVerb({
     exclude: EXCLUDE_FLAG,
     'allow-any-loss': {
       help: 'publish although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster',
-      formerly: 'allow-removal',
     },
-    'allow-removal': { help: 'the former name of --allow-any-loss' },
     'allow-failing': FAILING_FLAG,
     'allow-stale': STALE_FLAG,
-    'allow-undecided': ALLOW_UNDECIDED,
     expires: { value: 'time', help: 'use the bundle no longer than this without a newer revision: 30d, 12h; or never' },
     cluster: { value: 'name', many: true, help: 'only for this cluster, as a canary; can be repeated' },
     percent: { value: 'number', help: 'only for this share of the clusters, rounded up, as a canary' },

@@ -22,10 +22,6 @@ export const MOVE_FLAGS = {
   output: { short: 'o', value: 'format', choices: ['text', 'json'], help: 'format of the report' },
 } satisfies Readonly<Record<string, Flag>>;
 
-export const ALLOW_UNDECIDED: Flag = {
-  help: 'obsolete, and ignored',
-};
-
 export async function runMove(
   fleet: Fleet,
   intent: Intent,

@@ -7,7 +7,6 @@ import type { Flag } from '../arguments.ts';
 export const CERTIFICATE_FLAGS = {
   'renew-certificate': { help: 'replace the self-signed certificate of the function without a gap; needs no tls.key' },
   'certificate-applied': {
-    formerly: 'applied',
     help: 'with --renew-certificate: confirm that you have applied the files of the last run wherever this command cannot check that',
   },
 } satisfies Readonly<Record<string, Flag>>;

@@ -34,7 +34,6 @@ export const SYNC_FLAGS = {
   'take-over': { help: 'replace the webhooks and native policies of another project' },
   'allow-any-loss': {
     help: 'as --allow-deletion, and also if a changed label or selector takes a Deny binding from a cluster; with --out, also delete the manifests of a removed cluster that still runs postern',
-    formerly: 'allow-removal',
   },
   'allow-deletion': {
     help: 'publish although you have deleted policies or bindings; it still refuses if a changed label or selector takes a Deny binding from a cluster',

@@ -1,9 +1,6 @@
 /** `postern report --exemptions`: who is exempt from which policy. */
 
-import { readManifests } from '#authoring/files';
-import { isEarlierImport } from '#authoring/lint/traps/earlier-imports.ts';
 import { type ExitCode, type Io, oneLine, someOf, wrap } from '#authoring/output';
-import { loadManifests } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { plural } from '#engine/values';
 import { firstClusterFix, readExemptions } from '#fleet/operations';
@@ -60,21 +57,12 @@ export async function listExemptions(
   const names = clusters.filter((one) => 'exemptions' in one).map(({ cluster }) => cluster);
   const records = names.length > 0 ? await readViolations(store, { ...period, names }) : [];
 
-  const list = exemptionList(clusters, records, await hasEarlierImports(project, io));
+  const list = exemptionList(clusters, records);
   io.out((FORMATS[output] ?? listText)(list, isForExcel));
 
   const notes = exemptionNotes(list).flatMap((note) => wrap(oneLine(note)));
   (output === 'text' ? io.out : io.err)(`\n${notes.join('\n')}\n`);
   return list.unknown.length > 0 ? 3 : 0;
-}
-
-/** Whether the project has a policy that postern 0.9.0 or earlier has imported. A report also works without the files. */
-export async function hasEarlierImports({ policies }: Project, io: Io): Promise<boolean> {
-  const files = await readManifests(policies, { ...io, err: () => undefined }).catch((error: unknown) => {
-    if (error instanceof InputError) return [];
-    throw error;
-  });
-  return loadManifests(files).documents.some(isEarlierImport);
 }
 
 function listText({ exemptions, unknown }: ExemptionList): string {

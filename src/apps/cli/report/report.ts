@@ -12,7 +12,7 @@ import { durationOf } from '../duration.ts';
 import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { nativeNote, REPORT_FORMATS, reportFormat } from './formats.ts';
-import { EXEMPTION_FORMATS, hasEarlierImports, listExemptions } from './list-exemptions.ts';
+import { EXEMPTION_FORMATS, listExemptions } from './list-exemptions.ts';
 import { requireOwners, unknownNamespaces } from './mistyped-filters.ts';
 import { policyInfos } from './policy-infos.ts';
 import { rollUp, rollupAdvice } from './roll-up.ts';
@@ -108,9 +108,7 @@ export const report: Verb = defineVerb({
     const isFiltered = filter.namespaces.length + filter.owners.length > 0;
     // A page for one team must not show the exemptions of the others.
     const hasList = output === 'html' && !isFiltered;
-    const exemptions = hasList
-      ? exemptionList(await readExemptions(store, names, now, declared), found, await hasEarlierImports(project, io))
-      : undefined;
+    const exemptions = hasList ? exemptionList(await readExemptions(store, names, now, declared), found) : undefined;
     const [hasRequests, wantsFindings] = [found.length > 0, args.given('findings')];
     format.print(
       {

@@ -11,7 +11,7 @@ export function canDenyApply(policy: TrapPolicy): boolean {
   return denies && updatedResources(policy).some(({ subresource }) => subresource === '' || subresource === '*');
 }
 
-export function updatedResources(policy: TrapPolicy): readonly ReturnType<typeof splitResource>[] {
+function updatedResources(policy: TrapPolicy): readonly ReturnType<typeof splitResource>[] {
   return resourceRulesOf(policy)
     .filter(({ operations = [] }) => operations.includes('UPDATE') || operations.includes('*'))
     .flatMap(({ resources = [] }) => resources.map(splitResource));

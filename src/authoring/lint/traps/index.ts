@@ -23,7 +23,6 @@ import { refusedByPlugin } from './admission-plugins.ts';
 import { namelessDeletion } from './collections.ts';
 import { foughtController } from './controllers.ts';
 import { blockedDeletion } from './deletions.ts';
-import { deletedByForce, excusedSubresource } from './earlier-imports.ts';
 import { forcedApply } from './forced-apply.ts';
 import { nameBeforeGeneration } from './generated-names.ts';
 import { immutableWords } from './immutable-words.ts';
@@ -72,10 +71,8 @@ export const TRAPS: readonly Trap[] = [
   subresourceGaps,
   nameBeforeGeneration,
   selectorWithoutLabels,
-  deletedByForce,
   forcedApply,
   immutableWords,
-  excusedSubresource,
 ];
 
 /** The traps in the policies among the documents. Give all documents together: policies can write the same field. */

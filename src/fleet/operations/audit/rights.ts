@@ -6,7 +6,7 @@ import { BUILTIN_GROUPS } from '#compiler/compile';
 import { BUILTIN_RESOURCES, type NamedRule, resourceCovers, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, type JsonObject, memoFor, order } from '#engine/values';
-import { isReadByOlderRelease, RBAC_GROUP, RBAC_RESOURCES } from '#runtime/facts';
+import { RBAC_GROUP, RBAC_RESOURCES, scopeOf } from '#runtime/facts';
 import { rule } from '#runtime/facts/reader-rights.ts';
 import { readingRoles } from '../facts/rights.ts';
 import { auditScope } from './surroundings.ts';
@@ -68,7 +68,7 @@ function auditedResources(views: readonly CompiledPolicies[], withWorkloads: boo
     // What the API server's admission plugins read, such as LimitRanges.
     ...PLUGIN_RESOURCES,
     ...(withWorkloads ? [...WORKLOADS, { group: '', resource: 'podtemplates' }] : []),
-    ...(views.some((view) => isReadByOlderRelease(view, 'authorizer'))
+    ...(views.some((view) => scopeOf(view).access)
       ? RBAC_RESOURCES.map((resource) => ({ group: RBAC_GROUP, resource }))
       : []),
     ...views.flatMap(matchedBy),

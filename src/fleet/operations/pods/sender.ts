@@ -3,7 +3,6 @@
  * service account and roles.
  */
 
-import { createHash } from 'node:crypto';
 import type { ObjectReference } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
@@ -27,15 +26,12 @@ const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 export const SENDER_KEY_SECRET = 'postern-facts-key';
 /** The field of that Secret with the newest key. */
 export const SENDER_KEY_FILE = CLUSTER_KEY_FILES.newest;
-/**
- * The file that exists while all of the sender's jobs work. Its path is passed in an environment variable, because an
- * older image ignores an unknown variable but stops at an unknown flag.
- */
+/** The file that exists while all of the sender's jobs work. */
 const READY_FILE = '/tmp/postern-ready';
 const IS_READY = 'process.exit(fs.existsSync(process.argv[1]) ? 0 : 1)';
 /**
  * The file that the sender writes every few seconds, unless it hangs. The liveness probe fails once it is a minute old.
- * An older image never writes it, so a missing file passes.
+ * A sender that is starting has not written it yet, so a missing file passes.
  */
 const HEARTBEAT_FILE = '/tmp/postern-heartbeat';
 const IS_ALIVE =
@@ -45,10 +41,7 @@ const PROBE_TIMEOUT_SECONDS = 10;
 const CERTIFICATE_FILE = 'function.crt';
 const LABELS = { 'app.kubernetes.io/name': NAME };
 
-/**
- * Blocks all ingress, since the sender listens on no port. A sender that reaches the bucket directly does not get this
- * policy: the account that syncs it may still have the roles of store format 4, and so lack the right to apply it.
- */
+/** Blocks all ingress, since the sender listens on no port. */
 const NO_INGRESS = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
@@ -83,8 +76,8 @@ export interface Sender {
 }
 
 /**
- * Builds the sender's service account, roles, ConfigMap and Deployment, and with its own keys a NetworkPolicy. Throws
- * `InputError` if the sender needs a `url` that the project lacks, or if `podTemplate` refuses its settings.
+ * Builds the sender's service account, roles, NetworkPolicy, ConfigMap and Deployment. Throws `InputError`
+ * if the sender needs a `url` that the project lacks, or if `podTemplate` refuses its settings.
  *
  * A new kind or name of object needs a right in `PLAN_RULES` (roles/rules.ts).
  */
@@ -98,7 +91,7 @@ export function senderManifests(sender: Sender): readonly JsonObject[] {
     ...(probes ? probeRights(subjects) : []),
     ...(audited ? auditRights(AUDIT_ROLE, audited, subjects, sender.hasInventory) : []),
     ...(sender.reports ? reportRights(sender.reports, subjects) : []),
-    ...(sender.credentials.kind === 'own' ? [NO_INGRESS] : []),
+    NO_INGRESS,
     ...senderWorkload(sender),
   ];
 }
@@ -157,18 +150,15 @@ function throughFunction({ url, publicKeys, sealingKey }: Sender['project'], cer
 }
 
 /**
- * Configures a sender that reaches the bucket directly. An image of store format 4 reads its key and its settings only
- * at the start. So the Pod's annotations depend on both, and a change of either replaces the Pod.
+ * Configures a sender that reaches the bucket directly. Its key is a variable, which it reads only at the start. So an
+ * annotation has the public key, and a new one replaces the Pod.
  */
 function throughBucket({ store, url, publicKeys, sealingKey }: Sender['project'], publicKey: string): StoreAccess {
   const settings = JSON.stringify({ store, publicKeys, url, sealingKey });
   const secretKeyRef = { name: SENDER_KEY_SECRET, key: SENDER_KEY_FILE };
   return {
     files: { [PROJECT_FILE]: settings },
-    annotations: {
-      'postern/facts-key': publicKey,
-      'postern/settings': `sha256-${createHash('sha256').update(settings).digest('hex')}`,
-    },
+    annotations: { 'postern/facts-key': publicKey },
     env: [{ name: 'POSTERN_SIGNING_KEY', valueFrom: { secretKeyRef } }],
     envFrom: [{ secretRef: { name: 'postern-store', optional: true } }],
   };

@@ -26,8 +26,8 @@ const WRITE = ['create', 'patch', 'delete'];
 /**
  * The rules for `sync --dry-run`, `doctor` and `status`, whatever the policies are.
  *
- * A new object that postern installs needs a `get` here, or plans fail. Users keep the roles that an older release has
- * printed until they apply new ones, so see `missingRights` in plan/present.ts for how to go on without a right.
+ * A new object that postern installs needs a `get` here, or plans fail. Users must then apply their roles
+ * again, so it also needs an upgrade step in the changelog.
  */
 export const PLAN_RULES: readonly JsonObject[] = [
   rule('', ['namespaces'], ['get', 'list']),

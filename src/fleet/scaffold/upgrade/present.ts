@@ -9,7 +9,6 @@ import { readTextIfPresent } from '../disk.ts';
 import type { PlatformScaffold } from '../platforms/platform.ts';
 import { type KeptValues, readTemplateRecord, type TemplateRecord } from '../record.ts';
 import { type CiName, deploymentTargetOf, type ProjectValues, subfolderOf } from '../values.ts';
-import { olderTemplates } from './older-templates.ts';
 import { presentPlatform } from './present-platform.ts';
 import { runningCentralChart, runningLambdaUnseals } from './running-names.ts';
 
@@ -19,13 +18,8 @@ export interface Present extends Pick<TemplateRecord, 'templates' | 'unmerged'> 
   readonly values: ProjectValues;
 }
 
-/** `source` is the folder of the package. `newCi` moves the project to that CI system. Throws `InputError`. */
-export async function readPresentProject(
-  project: Project,
-  source: string,
-  newCi: CiName | undefined,
-  io: Io,
-): Promise<Present> {
+/** `newCi` moves the project to that CI system. Throws `InputError`. */
+export async function readPresentProject(project: Project, newCi: CiName | undefined, io: Io): Promise<Present> {
   const { folder, name, branch, out } = project;
   const [record, remote] = await Promise.all([readTemplateRecord(folder), remoteOf(folder, io)]);
   const target = deploymentTargetOf(project.store, project.url);
@@ -56,26 +50,10 @@ export async function readPresentProject(
     out: out && portablePath(folder, out),
   };
 
-  // 0.5.0 always wrote a public address. Where the user has removed it, that is an edit, which the merge keeps.
-  const isOlder = record === undefined && isOfOlderRelease(folder, workflow);
-  const hasPublicUrl = isOlder || values.hasPublicUrl;
-  const templates = record?.templates ?? (isOlder ? await olderTemplates(source, platform, values) : {});
-
   // Only the remote can name a new default branch. A guess could be the branch on which somebody tries the upgrade.
   const defaultBranch = remote.defaultBranch ?? kept.defaultBranch;
-  return { platform, values: { ...values, defaultBranch, hasPublicUrl }, templates, unmerged: record?.unmerged ?? [] };
-}
-
-/** Whether the files are those of 0.5.0: its workflow was the first with `merge_group`, and the last without job.sh. */
-function isOfOlderRelease(folder: string, workflow: string): boolean {
-  if (workflow.includes('merge_group')) return !workflow.includes('job.sh');
-
-  // The workflow was moved or removed. 0.5.0 was also the first release with this script.
-  return (
-    workflow === '' &&
-    existsSync(join(folder, 'postern/setup/github.sh')) &&
-    !existsSync(join(folder, 'postern/ci/job.sh'))
-  );
+  const { templates = {}, unmerged = [] } = record ?? {};
+  return { platform, values: { ...values, defaultBranch }, templates, unmerged };
 }
 
 /** For a project without a record. */

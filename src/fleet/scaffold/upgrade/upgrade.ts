@@ -57,7 +57,7 @@ export async function upgradeProject(
   io: Io,
 ): Promise<Upgraded> {
   const project = await loadProject(folder);
-  const present = await readPresentProject(project, source, ci, io);
+  const present = await readPresentProject(project, ci, io);
   const { platform } = present;
 
   // Once `postern/` is replaced, nothing else tells a repeated run where the files came from.

@@ -136,7 +136,6 @@ export function createMetrics(): Metrics {
           decisionCounts,
         ),
         ...counter('postern_checks_total', 'Checks of the store for changes of a cluster.', checks),
-        ...counter('postern_refreshes_total', 'The first name of postern_checks_total.', checks),
         ...counter('postern_undecided_total', 'Reviews with bindings that could not be decided.', undecided),
         ...counter('postern_review_wait_seconds_total', 'Time that reviews have waited, by cause.', waits),
         ...counter('postern_postponed_total', 'Calls that the API server was asked to repeat.', postponed),

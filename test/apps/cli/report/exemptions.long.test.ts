@@ -292,18 +292,3 @@ it('no CSV has a formula after a semicolon, and only one for Excel has a byte or
   expect((await run('-o', 'csv', '--excel', '--exemptions')).out).toMatch(/^\ufeffkind,/);
   expect((await run('--excel')).code).toBe(2);
 });
-
-it('only a project with an earlier import is told to import again', async () => {
-  const { folder, report: run } = await projectOf(world);
-  await writeFile(
-    join(folder, 'new.json'),
-    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: fromKyverno.manifests }),
-  );
-  expect((await run('--exemptions')).out).not.toContain('0.9.0');
-
-  await writeFile(
-    join(folder, 'old.yaml'),
-    await readFile('test/authoring/lint/traps/imported-by-0.8.0/status-r/policy.yaml'),
-  );
-  expect((await run('--exemptions')).out).toContain('0.9.0');
-});

@@ -4,8 +4,6 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { parse, parseDocument } from 'yaml';
-import { olderTemplates } from '#fleet/scaffold/upgrade/older-templates.ts';
-import { deploymentTargetOf } from '#fleet/scaffold/values.ts';
 import { runPostern } from '../../../support/run-postern.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -28,13 +26,16 @@ const upgrade = (path) => init(['--upgrade'], path);
 const NOTHING_TO_DO = { code: 0, out: expect.stringMatching(/^\S+ is of this version now.*\n$/), err: '' };
 const ALL_MERGED = { code: 0, out: expect.not.stringContaining('\n@@ '), err: '' };
 
-describe('a project of 0.5.0', () => {
+describe('a project whose templates differ much from the new ones', () => {
   const WORKFLOW = '.github/workflows/policies-staging.yml';
   beforeEach(async () => {
-    // The fixture lacks the files that are the same in both versions.
     await init(['--gitops', '--name=staging', '--store=s3://bundles']);
-    fs.rmSync(join(folder, 'postern'), { recursive: true });
     fs.cpSync('test/compat/fixtures/0.5.0/gitops', folder, { recursive: true });
+
+    // The frozen files have no edits, so they serve as their own templates.
+    const record = JSON.parse(read('postern/templates.json'));
+    for (const name of Object.keys(record.templates)) record.templates[name] = read(name);
+    fs.writeFileSync(join(folder, 'postern/templates.json'), JSON.stringify(record));
   });
 
   it('without edits gets the new templates, even without Git', async () => {
@@ -173,36 +174,22 @@ describe('a project of 0.5.0', () => {
   });
 });
 
-it('a workflow of 0.5.0 that was moved to the root, and signs in to the clusters itself, keeps that step', async () => {
-  const [WORKFLOW, project] = ['.github/workflows/policies.yml', join(folder, 'fleet')];
-  await runPostern(['init', project, '--store=s3://bundles']);
-  shell('git init -qb main; mv fleet/.github .; rm fleet/postern/templates.json fleet/postern/ci/job.sh');
-  const values = { ...deploymentTargetOf('s3://bundles'), ci: 'github', defaultBranch: 'main', publicKeys: '' };
-  fs.writeFileSync(join(folder, WORKFLOW), (await olderTemplates('.', { tool: 'osls' }, values))[WORKFLOW]);
-  edit(WORKFLOW, 'shell: bash\n', '$&    working-directory: fleet\n');
-  edit(WORKFLOW, /name: Write the kubeconfig.*?GITHUB_ENV"/gs, 'run: sign in');
+it.each(['0.4.0', '0.5.0'])(
+  'a project of %s keeps its files, and gets a patch until Git has applied it',
+  async (version) => {
+    fs.cpSync(`test/compat/fixtures/${version}/gitops`, folder, { recursive: true });
+    const before = read('serverless.yml');
 
-  await runPostern(['init', '--upgrade', project], { env: { PATH: process.env.PATH } });
+    const first = await upgrade();
+    // Only the first run changes the ApplicationSet, and says so.
+    const out = first.out.replace(/^merged .*argo-cd.yaml\n(?: .*\n)+/m, '');
+    expect(await upgrade()).toEqual({ ...first, out });
+    expect(read('serverless.yml')).toBe(before);
 
-  const { jobs } = parse(read(WORKFLOW));
-  for (const name of ['plan', 'sync', 'doctor'])
-    expect(jobs[name].steps.slice(-2).map(({ run }) => run)).toEqual(['sign in', `bash postern/ci/job.sh ${name}`]);
-  expect(read(WORKFLOW)).not.toContain('before step');
-});
-
-it('a project of 0.4.0 keeps its files, and gets a patch until Git has applied it', async () => {
-  fs.cpSync('test/compat/fixtures/0.4.0/gitops', folder, { recursive: true });
-  const before = read('serverless.yml');
-
-  const first = await upgrade();
-  // Only the first run changes the ApplicationSet, and says so.
-  const out = first.out.replace(/^merged .*argo-cd.yaml\n(?: .*\n)+/m, '');
-  expect(await upgrade()).toEqual({ ...first, out });
-  expect(read('serverless.yml')).toBe(before);
-
-  shell('git apply 2>&1', first.out);
-  expect(await upgrade()).toEqual(NOTHING_TO_DO);
-});
+    shell('git apply 2>&1', first.out);
+    expect(await upgrade()).toEqual(NOTHING_TO_DO);
+  },
+);
 
 it.each([
   ['postern/ours/unsealing-key', true],
