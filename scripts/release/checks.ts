@@ -1,5 +1,5 @@
 /** The checks of docs/maintainers/releasing.md. Each returns what the maintainer must still do. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -6,7 +6,6 @@ import { startMirrors } from '#snapshots';
 import { startHeartbeat } from './heartbeat.ts';
 import { watchAudits, watchFacts, watchProbes } from './loops.ts';
 import { factsBudget } from './memory.ts';
-import { watchReaders } from './readers.ts';
 import { createReadiness, type Readiness } from './readiness.ts';
 import type { SentProbe } from './send-probe.ts';
 import { readSenderSettings, type SenderSettings, type SenderTarget } from './settings.ts';
@@ -84,14 +83,12 @@ async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, r
 
   // Only a sender in a Pod has `api`, and so mirrors. The empty context is the Pod's own cluster.
   const mirrors = api && startMirrors(api, fleet.cluster(''), { signal, now: fleet.now, maxBytes: factsBudget() });
-  const readerWatch = watchReaders(fleet, name);
 
   await Promise.all([
     // With the mirrors' client, the loop opens no watch of its own: it is told of each change of a mirror.
     watchFacts(mirrors ? { ...fleet, cluster: () => mirrors.client } : fleet, name, {
       ...options,
       mirrors,
-      readerWatch,
       onResult(result) {
         run.onSnapshot(result);
         if (result instanceof Error) return readiness.note('snapshot', result.message);
@@ -105,8 +102,6 @@ async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, r
       failures: readiness.failures,
       onResult(result) {
         run.onProbe(result);
-        const probed = result instanceof Error ? undefined : result?.proof.probed;
-        if (probed?.kind === 'answered') readerWatch.onProbe(probed.report.format);
         // A probe that found a fault was still reported, so the sender itself works.
         readiness.note('probe', result instanceof Error ? result.message : result?.sender?.failures.probe);
       },

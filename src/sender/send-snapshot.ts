@@ -24,17 +24,12 @@ import { createSendSnapshot, type Mirrors } from '#snapshots';
 import { guardSnapshotKey, warnOfUnusableSnapshot } from './guard-snapshot.ts';
 import { requireOwnCluster } from './identity.ts';
 import { LEAST_PAUSE_MS } from './pauses.ts';
-import { type ReaderWatch, watchReaders } from './readers.ts';
+import { cachedReadLimit } from './read-limit.ts';
 
 export interface SnapshotOptions {
   readonly context?: string | undefined;
   /** The in-memory copies of the cluster's lists, present in a Pod. Without them each send lists everything anew. */
   readonly mirrors?: Mirrors | undefined;
-  /**
-   * Tells which snapshot formats the function and the local copies read. The default is told of no probe, so it never
-   * learns the format of a local copy.
-   */
-  readonly readerWatch?: ReaderWatch | undefined;
 }
 
 /**
@@ -42,7 +37,8 @@ export interface SnapshotOptions {
  * `OtherCluster`.
  */
 export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOptions = {}): () => Promise<SentFacts> {
-  const { context, mirrors, readerWatch = watchReaders(fleet, name) } = options;
+  const { context, mirrors } = options;
+  const readLimit = cachedReadLimit(fleet);
   const send = createSendSnapshot();
   let lastSendMs: number | undefined;
   let failingSince: number | undefined;
@@ -60,7 +56,7 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
         // The longest that a change takes to reach the store: the send under way, the pause, and its own send. It is
         // promised only while the mirrors watch, because only they show that no change was missed.
         delayMs: mirrors?.isWatching() && lastSendMs !== undefined ? LEAST_PAUSE_MS + 2 * lastSendMs : undefined,
-        readers: readerWatch.readers,
+        readLimit,
         send,
       });
 
@@ -71,9 +67,8 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
       failingSince = sent.failures.length > 0 ? (failingSince ?? started) : undefined;
       return sent;
     } catch (error) {
-      // The function may have been rolled back, and refuse this format, so ask it again. No list is to blame for that.
-      if (error instanceof StoreError) readerWatch.forget();
-      else failingSince ??= started;
+      // No list is to blame for a failure of the store.
+      if (!(error instanceof StoreError)) failingSince ??= started;
       throw error;
     }
   };

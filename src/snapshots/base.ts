@@ -33,7 +33,7 @@ export interface StoredBase {
 }
 
 /**
- * How long a writer trusts that the store still has its base. An older sender, or a restore of the bucket, can replace
+ * How long a writer trusts that the store still has its base. Another sender, or a restore of the bucket, can replace
  * it. An idle sender has a turn each minute, so it checks in each turn.
  */
 const CHECK_MS = 50_000;

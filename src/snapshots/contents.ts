@@ -107,8 +107,7 @@ export async function isServed(
 /**
  * Whether a retry would fail in the same way: a right or a resource definition is missing, or the list is too large.
  *
- * Such an error gets no grace period (`send.ts`, `mirror-failure.ts`), and counts as an answer of the API server. For
- * readers before store format 8, its list is dropped in place of marking all facts as old (`inOlderForm`).
+ * Such an error gets no grace period (`send.ts`, `mirror-failure.ts`), and counts as an answer of the API server.
  */
 export function isLasting(error: Error): boolean {
   return hasCode(error, 'forbidden', 'not-served') || isTooLarge(error);

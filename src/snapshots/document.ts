@@ -2,9 +2,8 @@
  * Renders the JSON of a snapshot, and of its changes. It reuses the JSON texts that the tables hold.
  *
  * `layOutSections` assigns the tables to sections, and `wholeText` or `renderChanges` renders those.
- * `runtime/facts/snapshot.ts` and `changes.ts` read the result, also in functions of older releases. They refuse an
- * unknown top-level member, but ignore an unknown kind in `params`. So new information goes there, under a made-up kind
- * (`notesOf`).
+ * `runtime/facts/snapshot.ts` and `changes.ts` read the result. They refuse an unknown top-level member, but ignore an
+ * unknown kind in `params`. So new information goes there, under a made-up kind (`notesOf`), and needs no new format.
  */
 import type { CompiledLookup } from '#engine/policy';
 import { groupBy, type JsonObject, order, stringAt } from '#engine/values';
@@ -154,13 +153,10 @@ export function wholeText(layout: SectionLayout, { head, notes = {} }: WholeOpti
   const rbac: JsonMembers = RBAC_RESOURCES.map((resource) => [resource, sectionText(rbacSection(resource))]);
   const objects = (scope.lookups ?? []).map((_, index) => sectionText(objectsSection(index)));
 
-  // Version 1 knows neither what was looked for, nor which namespaces exist.
-  const isFirstVersion = head['facts'] === 1;
   // Readers require `objects` from version 3 on, so version 8 has it even without look-ups.
   const needsObjects = scope.lookups !== undefined || head['facts'] === 8;
 
-  const members: [string, Pieces][] = [...jsonMembers(head)];
-  if (!isFirstVersion) members.push(...jsonMembers({ scope: storedScope, created: createdOf(layout) }));
+  const members: [string, Pieces][] = jsonMembers({ ...head, scope: storedScope, created: createdOf(layout) });
   if (scope.namespaces) members.push(['namespaces', sectionText(NAMESPACES_SECTION)]);
   members.push(['params', joinMembers([...params, ...jsonMembers({ ...layout.notes, ...notes })])]);
   if (needsObjects) members.push(['objects', listText(objects)]);

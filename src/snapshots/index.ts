@@ -8,7 +8,7 @@
  * 2. `listing.ts` reads a list once, and `mirror.ts` keeps it up to date with a watch. Both fill one table (`table.ts`)
  * for each part, within the size limits of `budget.ts`.
  * 3. `merge.ts` takes the last stored state of each list that the API server has not confirmed.
- * 4. `writer.ts` chooses a store format, and stores the JSON that `document.ts` renders.
+ * 4. `writer.ts` stores the JSON that `document.ts` renders.
  */
 export { isServed } from './contents.ts';
 export { directReader } from './listing.ts';
@@ -21,4 +21,3 @@ export { readFacts } from './read.ts';
 export { createSendSnapshot, ListFailure, type SendSnapshot } from './send.ts';
 export { FACTS_MAX_AGE_SECONDS, MAX_CAUSE } from './source-states.ts';
 export { putFacts, readHead, readStored } from './stored.ts';
-export type { Readers } from './target.ts';

@@ -79,18 +79,19 @@ export function createSendSnapshot(): SendSnapshot {
       throw new InputError(`${causes}; the newer snapshot of another writer stays`);
     }
 
-    const draft = { scope, contents: await merger.merge(listed, request), otherAuthorizers, named };
+    const contents = await merger.merge(listed, request);
+    const draft = { scope, contents, otherAuthorizers, named };
     // Pass `latestTime` as the stored snapshot's time, so that the new one is dated after all that this writer has
     // seen, also if the store was restored from a backup.
-    const { head, contents } = await write(draft, { ...target, head: { ...target.head, time: latestTime } });
-    if (head) merger.onStored(head, draft.contents);
+    const head = await write(draft, { ...target, head: { ...target.head, time: latestTime } });
+    if (head) merger.onStored(head, contents);
 
     // A sync removes the rights to lists that only older routings need, so a lasting error of those is expected.
     const failsNeededList = contents.some(({ part, error }) => error && isNeededBy(newest, part));
     const reportsFailures = failsNeededList || contents.some(hasPassingError);
     return {
       isStored: head !== undefined,
-      scope: layOutSections({ ...draft, contents }).scope,
+      scope: layOutSections(draft).scope,
       failures: reportsFailures ? failureMessages(contents) : [],
     };
   };

@@ -1,5 +1,5 @@
 /**
- * Describes the sources that are old or incomplete, for store format 8 and for the formats before it.
+ * Describes the sources that are old or incomplete.
  *
  * A source, such as "ConfigMap params (v1)", can consist of several `Content`s: one for each entry of the scope. Its
  * state goes into the sender's note, whose schema is in `runtime/facts/sender-note.ts`. The function reads it in
@@ -8,7 +8,6 @@
  * An error is "lasting" if a retry would fail in the same way, as for a missing right or a list that is too large
  * (`isLasting`).
  */
-import { InputError } from '#engine/diagnostics';
 import { groupBy, MAX_NESTING, order } from '#engine/values';
 import { FactError, type SourceState, tooLarge } from '#runtime/facts';
 import { type Content, isLasting, StillListing } from './contents.ts';
@@ -92,49 +91,4 @@ export function gapIn({ part: { subject, source }, table }: Content): FactError 
       : `the objects do not fit into a snapshot, and the largest is \`${largest}\``;
   if (subject.kind === 'lookup') return tooLarge(subject.lookup, why);
   return new FactError('too-large', `the source "${source}" is too large: ${why}`);
-}
-
-/** The contents for readers before format 8, which cannot be told that a single source is old or incomplete. */
-export interface OlderForm {
-  /**
-   * Three kinds of contents have lost their tables here: lists with a lasting error, incomplete look-ups, and last
-   * states that keep too little of each object.
-   */
-  readonly contents: readonly Content[];
-  /** A source other than a look-up is incomplete, so no snapshot can be stored. */
-  readonly isTooLarge: boolean;
-  /** A list fails for now, or its last state is old, so all sources must count as old. */
-  readonly failure: Error | undefined;
-}
-
-/** Reduces the contents to what readers before format 8 understand. `now` is in milliseconds since the epoch. */
-export function inOlderForm(original: readonly Content[], now: number): OlderForm {
-  const contents = original.map(withoutMisleadingTable);
-  const reasons = contents.flatMap((content) => whySnapshotIsOld(content, now) ?? []);
-  return {
-    contents,
-    isTooLarge: contents.some((content) => gapIn(content) !== undefined),
-    failure: reasons.length > 0 ? new InputError([...new Set(reasons)].join('; ')) : undefined,
-  };
-}
-
-/** Drops a table that an older reader would take for current and complete (see `OlderForm.contents`). */
-function withoutMisleadingTable(content: Content): Content {
-  const { part, error, confirmedAt } = content;
-  if (error && isLasting(error)) return { part, error, confirmedAt };
-
-  const gap = part.subject.kind === 'lookup' ? gapIn(content) : undefined;
-  if (gap) return { part, error: gap, confirmedAt };
-
-  return content.narrowing ? { part, error, confirmedAt } : content;
-}
-
-/** Says why this content makes the whole snapshot old for an older reader; `undefined` if it does not. */
-function whySnapshotIsOld({ part, table, error, confirmedAt }: Content, now: number): string | undefined {
-  if (error && !isLasting(error) && !(error instanceof StillListing)) return error.message;
-
-  // A snapshot is dated after the one before, so its time may not show that a last state is old.
-  const isOld = table !== undefined && now - confirmedAt > FACTS_MAX_AGE_SECONDS * 1000;
-  if (!isOld) return undefined;
-  return error?.message ?? `the API server has not confirmed the source "${part.source}"`;
 }

@@ -38,7 +38,7 @@ const NO_UNSEALING_KEY = '';
 const PACKED_BEGINNING = 1_024;
 
 /**
- * Reads the etag, time, version and slot of the stored snapshot; `time` is `NaN` if there is none to read. It checks no
+ * Reads the etag, time and slot of the stored snapshot; `time` is `NaN` if there is none to read. It checks no
  * signature and tolerates damage, because such a snapshot must be replaced too. Rejects with `StoreError`.
  */
 export async function readHead(store: BundleStore, name: string): Promise<StoredHead> {

@@ -5,19 +5,10 @@
 import type { BundleStore } from '#runtime/bundle';
 import type { SenderNote } from '#runtime/facts';
 import { MAX_SKEW_MS } from '#runtime/serve';
-import type { Content } from './contents.ts';
 import type { SnapshotDraft } from './document.ts';
 import type { SnapshotLimits } from './limits.ts';
 import { sourceStates } from './source-states.ts';
 import type { StoredHead } from './stored.ts';
-
-/** What all readers of a cluster's snapshots understand. The readers are the function and its local copies. */
-export interface Readers {
-  /** Whether they know store format 8: a state for each source, and a base with changes. */
-  readonly knowFormat8: boolean;
-  /** The most bytes of JSON that they read, if that is less than `MAX_BUNDLE_BYTES`. */
-  readonly maxBytes?: number | undefined;
-}
 
 export interface SnapshotTarget {
   readonly store: BundleStore;
@@ -27,28 +18,19 @@ export interface SnapshotTarget {
   readonly head: StoredHead;
   /** Milliseconds since the epoch. */
   readonly now: number;
-  /** The size limits, except `read`: `readers` tells the most that the function reads. */
+  /** The size limits, except `read`: `maxReadBytes` tells the most that the function reads. */
   readonly limits: Omit<SnapshotLimits, 'read'>;
-  /** Finds out what the readers understand. It is called only for a snapshot that is large, old or incomplete. */
-  readers(): Promise<Readers>;
+  /** Finds out the most bytes of JSON that the function reads. `undefined` if it has no limit of its own, or does not say. */
+  maxReadBytes(): Promise<number | undefined>;
   /**
    * Whether the snapshot may be stored as a base and changes. That needs mirrors, whose tables track their changes from
    * one snapshot to the next, and the right to write a base.
    */
   readonly mayHaveBase: boolean;
-  /** The cluster's document has store format 1, so the function may read no other. */
-  readonly isFirstFormat: boolean;
   /** The public key that encrypts Secrets. Without it, listed Secrets are not stored. */
   readonly sealingKey: string | undefined;
   /** Set if the sender watches the cluster: a change then reaches the store within so many milliseconds. */
   readonly delayMs?: number | undefined;
-}
-
-export interface WriteResult {
-  /** The head of the new snapshot; `undefined` if another writer was first. */
-  readonly head: StoredHead | undefined;
-  /** The contents that went into the document. In an older format, some may have lost their tables. */
-  readonly contents: readonly Content[];
 }
 
 /**
@@ -65,7 +47,7 @@ export function snapshotTime(confirmedAt: number, { head, now }: SnapshotTarget)
 }
 
 /**
- * Builds the sender's note of format 8, from the tables as they are now. The note is what a snapshot says about itself:
+ * Builds the sender's note from the tables as they are now. The note is what a snapshot says about itself:
  * how soon a change follows, and which sources are old or incomplete.
  */
 export function noteOf({ contents }: SnapshotDraft, { delayMs, now }: SnapshotTarget): SenderNote {

@@ -33,13 +33,14 @@ import { type SnapshotLimits, usageOf } from './limits.ts';
 import { excessOf, type Packed, pack, packWithin, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
 import { commonTime } from './source-states.ts';
-import { putHead } from './stored.ts';
-import { noteOf, type SnapshotTarget, snapshotTime, type WriteResult } from './target.ts';
+import { putHead, type StoredHead } from './stored.ts';
+import { noteOf, type SnapshotTarget, snapshotTime } from './target.ts';
+import { refuseOversized } from './too-large.ts';
 import { writeWholeSnapshot } from './write-whole.ts';
 
 export interface ChangesWriter {
-  /** Stores the draft. The result has no `head` if another writer was first. Rejects with `StoreError`. */
-  write(draft: SealedDraft, target: SnapshotTarget, limits: SnapshotLimits): Promise<WriteResult>;
+  /** Stores the draft. Resolves to `undefined` if another writer was first. Rejects like `refuseOversized`. */
+  write(draft: SealedDraft, target: SnapshotTarget, limits: SnapshotLimits): Promise<StoredHead | undefined>;
   /**
    * Makes the next write start from a new base. Whoever clears a table's `changed` must call this, because that set is
    * all that says how the table differs from the base.
@@ -71,6 +72,7 @@ export function changesWriter(): ChangesWriter {
 
     const firstMembers = { time, facts: versionOf(layout), ...sealed };
     const packed = packWithin(tablesIn(layout), limits, () => wholeText(layout, { head: firstMembers }));
+    await refuseOversized(packed, limits, target, time);
 
     const slot = otherSlot(target);
     base = await storeBase(store, name, { slot, etag: slotEtags[slot], layout, sealed, packed }, now);
@@ -80,9 +82,8 @@ export function changesWriter(): ChangesWriter {
 
   /** Stores a document of changes, after a new base if the last one cannot be kept. */
   const writeChanges: ChangesWriter['write'] = async (draft, target, limits) => {
-    const { contents } = draft;
     const layout = layOutSections(draft);
-    const time = snapshotTime(commonTime(contents, target.now), target);
+    const time = snapshotTime(commonTime(draft.contents, target.now), target);
 
     const changesSince = ({ reference, packedSize }: StoredBase): Packed => {
       const usage = usageOf(tablesIn(layout), packedSize, limits);
@@ -102,11 +103,11 @@ export function changesWriter(): ChangesWriter {
       excessOf(changesSinceLast, limits) === 0;
 
     const usedBase = keepsBase ? lastBase : await renewBase(draft, layout, time, target, limits);
-    if (!usedBase) return { head: undefined, contents };
+    if (!usedBase) return undefined;
 
     const changes = keepsBase ? changesSinceLast : changesSince(usedBase);
     usedBase.sentChangesBytes += changes.size;
-    return { head: await putHead(target, changes.bytes), contents };
+    return putHead(target, changes.bytes);
   };
 
   return {
@@ -129,7 +130,7 @@ export function changesWriter(): ChangesWriter {
       // turn.
       const hasFreeSlot = isSoleWriter || slotEtags[otherSlot(target)] === undefined;
       const written = await (hasFreeSlot ? writeChanges : writeWholeSnapshot)(draft, target, limits);
-      headEtag = written.head?.etag;
+      headEtag = written?.etag;
       return written;
     },
   };

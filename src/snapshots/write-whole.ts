@@ -1,34 +1,30 @@
 /**
- * Stores a snapshot as one document, in one of two forms. `writer.ts` chooses by the store format that the readers
- * know.
- *
- * From format 8 on, the sender's note (`runtime/facts/sender-note.ts`) can say that a single source is old or
- * incomplete. Older readers can only be told that the whole snapshot is old, or too large.
+ * Stores a snapshot as one document.
  *
  * A document must begin with `time`, and then `facts`, which is its version (`runtime/facts/beginning.ts`).
  */
 
-import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
 import { FIRST_FORMAT } from '#runtime/bundle';
-import { type SenderNote, senderNoteEntry, TOO_LARGE_MESSAGE, TOO_LARGE_SNAPSHOT } from '#runtime/facts';
+import { type SenderNote, senderNoteEntry } from '#runtime/facts';
 import { layOutSections, type Pieces, type SectionLayout, versionOf, wholeText } from './document.ts';
 import { type SnapshotLimits, usageOf } from './limits.ts';
-import { excessOf, type Packed, pack, packWithin, tablesIn } from './pack.ts';
+import { type Packed, packWithin, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
-import { commonTime, inOlderForm, MAX_CAUSE } from './source-states.ts';
-import { putFacts, putHead } from './stored.ts';
-import { noteOf, type SnapshotTarget, snapshotTime, type WriteResult } from './target.ts';
+import { commonTime } from './source-states.ts';
+import { putHead, type StoredHead } from './stored.ts';
+import { noteOf, type SnapshotTarget, snapshotTime } from './target.ts';
+import { refuseOversized } from './too-large.ts';
 
 /**
- * Stores the draft as one document, for readers that know format 8. It leaves out namespaces until the document fits,
- * and uses version 8 only if a source is old or incomplete. Rejects with `StoreError`.
+ * Stores the draft as one document, and leaves out namespaces until that fits. Resolves to `undefined` if another
+ * writer was first. Rejects like `refuseOversized`.
  */
 export async function writeWholeSnapshot(
   draft: SealedDraft,
   target: SnapshotTarget,
   limits: SnapshotLimits,
-): Promise<WriteResult> {
+): Promise<StoredHead | undefined> {
   const layout = layOutSections(draft);
   const time = snapshotTime(commonTime(draft.contents, target.now), target);
 
@@ -39,49 +35,10 @@ export async function writeWholeSnapshot(
     return textWithNote(layout, { time, facts: version, ...draft.sealed }, note);
   };
   const packWith = (usageNote: SenderNote): Packed => packWithin(tablesIn(layout), limits, () => render(usageNote));
-  const { bytes } = withUsage(packWith({}), layout, limits, packWith);
+  const packed = withUsage(packWith({}), layout, limits, packWith);
 
-  return { head: await putHead(target, bytes), contents: draft.contents };
-}
-
-/**
- * Stores the draft as one document that readers before format 8 understand too. If it does not fit, this stores a
- * marker that says so in its place, and rejects with `InputError`. Also rejects with `StoreError`.
- */
-export async function writeOlder(
-  draft: SealedDraft,
-  target: SnapshotTarget,
-  limits: SnapshotLimits,
-): Promise<WriteResult> {
-  const { store, name, head, now, delayMs, isFirstFormat } = target;
-
-  // No `await` may come between this and the packing: a mirror could leave out a namespace meanwhile.
-  const { contents, isTooLarge, failure } = inOlderForm(draft.contents, now);
-  const layout = layOutSections({ ...draft, contents });
-
-  // This form has one time for all sources, so take that of the oldest table.
-  const confirmations = contents.filter(({ table }) => table).map(({ confirmedAt }) => confirmedAt);
-  const time = snapshotTime(Math.min(now, ...confirmations), target);
-  const note = olderNote(failure, delayMs);
-
-  const firstMembers = { time, facts: isFirstFormat ? 1 : versionOf(layout), ...draft.sealed };
-  const packWith = (usageNote: SenderNote): Packed =>
-    pack(textWithNote(layout, firstMembers, { ...note, ...usageNote }));
-  const packed = isTooLarge ? undefined : withUsage(packWith({}), layout, limits, packWith);
-
-  // Store a marker, because users of the cluster can make a snapshot large on purpose. If nothing were stored, that
-  // would count as an outage, and fail open.
-  if (!packed || excessOf(packed, limits) > 0) {
-    await putFacts(store, name, { time, ...TOO_LARGE_SNAPSHOT }, head.etag);
-    throw new InputError(TOO_LARGE_MESSAGE);
-  }
-  return { head: await putHead(target, packed.bytes), contents };
-}
-
-/** Builds the note for readers before format 8. A sender that fails promises no `delayMs`. */
-function olderNote(failure: Error | undefined, delayMs: number | undefined): SenderNote {
-  if (failure) return { failure: failure.message.slice(0, MAX_CAUSE) };
-  return delayMs === undefined ? {} : { delayMs };
+  await refuseOversized(packed, limits, target, time);
+  return putHead(target, packed.bytes);
 }
 
 function textWithNote(layout: SectionLayout, head: JsonObject, note: SenderNote): Pieces {

@@ -52,9 +52,8 @@ export async function sendSnapshots(
         head: await readHead(store, name),
         now: Date.now(),
         limits: { held: reader.maxBytes, packed: MAX_PACKED_FACTS_BYTES },
-        readers: async () => ({ knowFormat8: true }),
+        maxReadBytes: async () => undefined,
         mayHaveBase: true,
-        isFirstFormat: false,
         sealingKey: undefined,
         // The sender measures this anew for each snapshot.
         delayMs: 1_100 + heartbeat,

@@ -5,7 +5,7 @@ import { carriedAccess, policiesOfEntry } from '#engine/webhook';
 import { readCluster } from '#fleet/operations';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { observeSnapshot } from '#fleet/operations/observe/snapshot.ts';
-import { decodeViolations, encodeCluster, signedStore } from '#runtime/bundle';
+import { decodeViolations, signedStore } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { putFacts } from '#snapshots';
 import { createWorld } from '../fleet/operations/world.ts';
@@ -35,13 +35,6 @@ it('the cluster, its routing and its snapshot have the same narrowing', async ()
   expect(facts.narrowing).toEqual({ namespaces: ['reserved'], 'v1/pods': ['exec=false'] });
   expect((await createArchive(store).routing(routing)).facts).toEqual(facts);
   expect((await observeSnapshot(store, 'prod', cluster)).scope).toEqual(facts);
-});
-
-it("the cluster's document keeps the format and the facts that older senders read", async () => {
-  const stored = JSON.parse(Buffer.from(encodeCluster(await readCluster(store, 'prod'))));
-
-  expect(stored.cluster).toBe(3);
-  expect(Object.keys(stored.routings.at(-1).facts)).toEqual(['namespaces', 'access', 'params', 'lookups']);
 });
 
 it('frozen violations say that their instance was throttled', async () => {

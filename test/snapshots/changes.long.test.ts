@@ -3,7 +3,6 @@ import { describe, expect, it, vi } from 'vitest';
 import { sendFacts } from '#fleet/operations';
 import { factsBaseKey, StoreError } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
-import { watchReaders } from '#sender/readers.ts';
 import { namespace } from '../support/fixtures/manifests.ts';
 import { random } from '../support/random.ts';
 import { RUNS_ALL } from '../support/runs-all.ts';
@@ -194,31 +193,10 @@ describe('a change', () => {
     expect(await verdictsIn(cluster, 'shop')).toEqual(ALL_ADMITTED);
   });
 
-  it('goes into one document for a function of format 7', async () => {
-    const call = async () => ({ status: 200, text: '{"documents":7}' });
-    const { cluster } = await start({ changes: () => ({ call }) });
-    expect(await cluster.stored()).toMatchObject({ facts: 3, namespaces: expect.any(Array) });
-  });
-
   it('goes into one document in a small cluster, which asks the function nothing', async () => {
     const cluster = await joinedCluster(tenant('shop'));
     const call = vi.fn();
     await (await cluster.startSender({ changes: () => ({ call }) }))();
     expect([(await cluster.stored()).facts, call.mock.calls]).toEqual([3, []]);
   });
-});
-
-it('behind a Service, the new form waits until only new Pods have answered the probes for a while', async () => {
-  let time = 0;
-  const call = async () => ({ text: '{"documents":8,"maxFactsBytes":1}' });
-  const watch = watchReaders({ now: () => time, call }, 'prod');
-  const after = async (minutes, format) => {
-    watch.onProbe(format);
-    time += minutes * 60_000;
-    return watch.readers({ keys: ['key'], connection: { service: 'postern/postern' } });
-  };
-
-  expect([await after(1, 8), await after(1, 8)]).toEqual([undefined, { knowFormat8: true }]);
-  expect([await after(9, undefined), await after(4, 8)]).toEqual([undefined, undefined]);
-  expect(await after(1, 8)).toEqual({ knowFormat8: true });
 });

@@ -2,7 +2,7 @@
  * A joined cluster whose policies read each kind of source, with a sender that keeps its tables between turns, as one in a
  * Pod does. Only the watches are missing: each turn lists the cluster, and lays that over the tables.
  */
-import { gunzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { factsKey } from '#runtime/bundle';
 import { snapshotSender } from '#sender';
 import { directReader } from '#snapshots';
@@ -110,8 +110,22 @@ export async function joinedCluster(objects, settings = {}, policies = POLICIES)
   };
 }
 
-/** `changes` for a sender whose function is older than 0.7.0. It writes the same form while it does not know its local copies. */
-export const withOlderFunction = () => ({ call: async () => ({ status: 200, text: '{"documents":7}' }) });
+/** `changes` for a sender that reports a failing list for the whole snapshot, as snapshots before version 8 do. */
+export function withWholeFailure({ store }) {
+  let lastTime = 0;
+  const putIfMatch = (key, bytes, etag) => {
+    const snapshot = JSON.parse(gunzipSync(bytes));
+    const [note] = snapshot.params['postern.dev/v1/Sender'] ?? [];
+    const [source] = note?.sources ?? [];
+    if (source) {
+      snapshot.time = new Date(Math.max(Date.parse(source.confirmedAt), lastTime + 1)).toISOString();
+      Object.assign(note, { failure: source.failure, sources: undefined, delayMs: undefined });
+    }
+    lastTime = Date.parse(snapshot.time);
+    return store.putIfMatch(key, new Uint8Array(gzipSync(JSON.stringify(snapshot))), etag);
+  };
+  return { store: { ...store, putIfMatch } };
+}
 
 export const READERS = ['label', 'param', 'lookup', 'right'];
 

@@ -4,7 +4,7 @@ import { ClusterError } from '#cluster-client';
 import { StillListing } from '#snapshots/contents.ts';
 import { lastStateOf } from '#snapshots/last-state.ts';
 import { object } from '../support/fixtures/manifests.ts';
-import { joinedCluster, tenant, withOlderFunction } from './joined-cluster.ts';
+import { joinedCluster, tenant } from './joined-cluster.ts';
 
 const paramOf = (more) => ({ apiVersion: 'v1', kind: 'ConfigMap', ...more });
 const scopeWith = (...params) => ({ namespaces: false, access: false, params });
@@ -48,9 +48,9 @@ it('a param that the snapshot was not made for is unknown, and not absent', () =
 });
 
 it.each([
-  [60, false],
-  [3_600, true],
-])('in the older form, a last state of %i seconds that is listed again counts as old: %s', async (seconds, isOld) => {
+  [60, 'may be out of date'],
+  [3_600, 'decided by the last state'],
+])('a last state of %i seconds that is listed again gets the warning "%s"', async (seconds, text) => {
   const cluster = await joinedCluster(tenant('shop'));
   const send = await cluster.startSender();
   await send();
@@ -59,8 +59,8 @@ it.each([
   await send();
 
   cluster.failing.set('configmaps', new StillListing('configmaps are still being listed'));
-  await (await cluster.startSender({ changes: withOlderFunction }))();
+  await (await cluster.startSender())();
 
   const { allowed, warnings = [] } = await cluster.ask('param', 'shop');
-  expect([allowed, warnings.length > 0]).toEqual([true, isOld]);
+  expect([allowed, warnings]).toEqual([true, [expect.stringContaining(text)]]);
 });

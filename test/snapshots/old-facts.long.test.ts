@@ -18,7 +18,7 @@ import {
   rules,
   tenant,
   verdictsIn,
-  withOlderFunction,
+  withWholeFailure,
 } from './joined-cluster.ts';
 
 const DOWN = new ClusterError('other', 'conversion webhook failed');
@@ -91,7 +91,7 @@ describe.each([false, true])('with failClosed: %s', (failClosed) => {
 
   it.each([
     ['each source', undefined],
-    ['the whole snapshot', withOlderFunction],
+    ['the whole snapshot', withWholeFailure],
   ])(
     'a sender that cannot list namespaces, and reports that for %s, opens no new namespace early',
     async (_, changes) => {

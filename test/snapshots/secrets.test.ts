@@ -1,8 +1,7 @@
 /** The Secrets of a large snapshot are sealed in its base, and in no document of changes. */
 import { expect, it } from 'vitest';
-import { ClusterError } from '#cluster-client';
 import { mutation, namespace, object, withParam } from '../support/fixtures/manifests.ts';
-import { BALLAST, joinedCluster, only, POLICIES, withOlderFunction } from './joined-cluster.ts';
+import { BALLAST, joinedCluster, only, POLICIES } from './joined-cluster.ts';
 
 const secret = (word) => object('Secret', 'word', 'default', { labels: { word }, data: { word: btoa(word) } });
 const BY_SECRET = mutation(
@@ -37,17 +36,4 @@ it('a Secret that changes, also during an upload, stays sealed and counts with t
   cluster.prod.put(namespace('new'));
   await send();
   expect((await cluster.stored()).base).toEqual(base);
-});
-
-it('for an older function, a list of Secrets that is forbidden does not freeze the others', async () => {
-  const byOther = mutation('other', 'params.metadata.name', only('other', withParam({ name: 'other' }, 'Secret')));
-  const cluster = await joinedCluster([secret('first-value')], { secretParams: true }, [BY_SECRET, byOther]);
-  await (await cluster.startSender())();
-
-  cluster.failing.set('secrets/other', new ClusterError('forbidden', 'secrets is forbidden'));
-  cluster.prod.put(secret('second-value'));
-  await (await cluster.startSender({ changes: withOlderFunction }))();
-
-  const { object: patched, warnings = [] } = await cluster.ask('secret', 'default');
-  expect([patched.metadata.annotations, warnings]).toEqual([{ secret: 'second-value' }, []]);
 });

@@ -3,6 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { ClusterError } from '#cluster-client';
 import { diagnose } from '#fleet/operations';
+import { TOO_LARGE_MESSAGE } from '#runtime/facts';
+import { pushSnapshot } from '#sender/send-snapshot.ts';
 import { namespace } from '../support/fixtures/manifests.ts';
 import {
   ALL_ADMITTED,
@@ -121,20 +123,6 @@ describe('without a sender', () => {
   });
 });
 
-it('a function of format 7 is told that all sources are old, and one of format 8 still patches by them', async () => {
-  const call = async () => ({ status: 200, text: '{"documents":7}' });
-  const { cluster, send } = await start([], {}, { changes: () => ({ call }) });
-  cluster.failing.set('configmaps', DOWN);
-
-  await send();
-
-  expect(await cluster.stored()).toMatchObject({
-    facts: 3,
-    params: { 'postern.dev/v1/Sender': [{ failure: DOWN.message }] },
-  });
-  expect((await cluster.ask('patch', 'bad')).object.metadata.annotations).toEqual({ patch: 'gpu' });
-});
-
 describe('a limit', () => {
   const text = 'x'.repeat(900_000);
   const many = (make) => Array.from({ length: 4 }, (_, at) => make(`big-${at}`));
@@ -177,6 +165,20 @@ describe('a limit', () => {
 
     expect(await verdictsIn(cluster, 'ballast')).toMatchObject({ param: 'admitted' });
     expect(await verdictsIn(cluster, 'greedy')).toEqual({ ...ALL_ADMITTED, param: 'denied' });
+  });
+
+  it.each([
+    ['as a base', async (cluster, call) => (await cluster.startSender({ changes: () => ({ call }) }))()],
+    ['as one document', (cluster, call) => pushSnapshot(cluster.world.fleet({ call }), 'prod', 'prod')],
+  ])('that even an empty snapshot exceeds %s stores a mark, which denies', async (_, send) => {
+    const call = async () => ({ status: 200, text: JSON.stringify({ documents: 11, maxFactsBytes: 100 }) });
+    const { cluster } = await start(BALLAST, { failClosed: false });
+
+    await expect(send(cluster, call)).rejects.toThrow(TOO_LARGE_MESSAGE);
+    cluster.world.tick();
+
+    expect(await cluster.stored()).toMatchObject({ isTooLarge: true });
+    expect(await verdictsIn(cluster, 'shop')).toEqual(ALL_DENIED);
   });
 
   it('spares the objects that all namespaces read, although they are the largest group', async () => {

@@ -29,7 +29,7 @@ export {
   senderKeyOf,
 } from './documents/connection.ts';
 export { readCopyNotice, readReport } from './documents/reports.ts';
-export { formatsOf } from './facts/readers.ts';
+export { askReadLimit, type ReadLimit } from './facts/read-limit.ts';
 export { GRACE_MS, type SendOptions, type SentFacts, sendFacts, sendFactsOnce } from './facts/send.ts';
 export { type Fleet, openFleet, requireSigner, urlOf } from './fleet.ts';
 export { rebuiltFix } from './hints.ts';

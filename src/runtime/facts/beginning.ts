@@ -1,5 +1,5 @@
 /**
- * Reads a stored snapshot's time, version and slot from its first characters. Writers read no more than that of a
+ * Reads a stored snapshot's time and slot from its first characters. Writers read no more than that of a
  * snapshot which they replace.
  *
  * It relies on the order of the members: a stored snapshot must begin with `time`, `facts` and, if it has one, `base`,
@@ -12,17 +12,15 @@
 export interface SnapshotBeginning {
   /** Milliseconds since the epoch; `NaN` without a snapshot that says one. */
   readonly time: number;
-  /** The value of `facts`; `NaN` if the text does not begin like a snapshot. */
-  readonly version?: number;
   /** The slot of its base, if it has one. */
   readonly slot?: 0 | 1;
 }
 
-/** Captures the time, the version and the slot. */
-export const SNAPSHOT_BEGINNING = /^\{"time":"([^"]+)","facts":(\d+)(?:,"base":\{"slot":([01]))?/;
+/** Captures the time and the slot. */
+export const SNAPSHOT_BEGINNING = /^\{"time":"([^"]+)","facts":\d+(?:,"base":\{"slot":([01]))?/;
 
 /** Reads the start of a snapshot's unpacked JSON. It never throws. */
 export function readBeginning(text: string): SnapshotBeginning {
-  const [, time = '', version, slot] = SNAPSHOT_BEGINNING.exec(text) ?? [];
-  return { time: Date.parse(time), version: Number(version), ...(slot && { slot: slot === '0' ? 0 : 1 }) };
+  const [, time = '', slot] = SNAPSHOT_BEGINNING.exec(text) ?? [];
+  return { time: Date.parse(time), ...(slot && { slot: slot === '0' ? 0 : 1 }) };
 }

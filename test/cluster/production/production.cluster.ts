@@ -4,9 +4,7 @@
  */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { loadProject } from '#fleet/project';
 import { patternOf } from '../../support/documentation.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { soon } from '../harness/soon.ts';
 import { bash, mustBash } from './shell.ts';
 import { createTeam, DENIAL, manual, VIOLATOR } from './team.ts';

@@ -8,7 +8,10 @@ const EXPLANATIONS = [
   [/^policies\.yml: [\w-]*postern-(?:test|deploy)\.rules\[.*_ACTION == \\"sync\\"/, '`no-publish` only updates'],
   [/^wrangler\.toml: \[\[rules\]\] globs = \["reserve(?:\.local)?\.mjs"\]/, '`reserve.local.mjs`'],
   [/^exit code of lint with an error in a policy: 0 -> 1$/, 'not valid YAML is an error'],
-  [/^facts-sender\.yaml: Resources\.Sender\.Properties\.PolicyDocument\.Statement\[.*s3:PutObject/, 'a right that the sender does not need'],
+  [
+    /^facts-sender\.yaml: Resources\.Sender\.Properties\.PolicyDocument\.Statement\[.*s3:PutObject/,
+    'a right that the sender does not need',
+  ],
   [/Deployment\/postern-facts: .*annotations\.postern\/settings: .* -> none$/, 'writes to the bucket itself restarts'],
   [/ NetworkPolicy\/postern-facts: .*: none -> /, 'gets a NetworkPolicy'],
 ];

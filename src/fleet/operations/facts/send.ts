@@ -5,7 +5,7 @@
 
 import type { ClusterClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { type Cluster, canonicalJson, FIRST_FORMAT, MAX_ROUTED_DOCUMENT_BYTES } from '#runtime/bundle';
+import { type Cluster, canonicalJson, MAX_ROUTED_DOCUMENT_BYTES } from '#runtime/bundle';
 import { type FactsScope, isSecret, joinScopes, MAX_PACKED_FACTS_BYTES } from '#runtime/facts';
 import {
   createSendSnapshot,
@@ -15,7 +15,6 @@ import {
   MIRROR_TIMES,
   type Mirrors,
   namedNamespaces,
-  type Readers,
   readHead,
   readStored,
   type SendSnapshot,
@@ -25,7 +24,7 @@ import { connectionOf, contextOf, lastDeliveryOf } from '../documents/connection
 import { returnIfUnusable } from '../documents/reports.ts';
 import type { Fleet } from '../fleet.ts';
 import { assumedRoutings, withWholeParams } from './older-snapshot.ts';
-import { snapshotReadersOf } from './readers.ts';
+import { askReadLimit, type ReadLimit } from './read-limit.ts';
 
 export interface SentFacts {
   /** The facts that the snapshot holds, or should hold if there are `failures`. Empty when the cluster needs none. */
@@ -57,8 +56,8 @@ export interface SendOptions {
   readonly isPastGrace?: boolean;
   /** Set by a sender that watches the cluster: a change reaches the store within this time. The snapshot notes it. */
   readonly delayMs?: number | undefined;
-  /** Tells which form of snapshot the function can read. By default the function is asked. */
-  readonly readers?: (cluster: Cluster) => Promise<Readers | undefined>;
+  /** Tells how large a snapshot the function can read. By default the function is asked. */
+  readonly readLimit?: () => Promise<ReadLimit | undefined>;
   /** Stores the snapshot. It remembers what it has stored, so a sender passes the same one each time. */
   readonly send?: SendSnapshot;
 }
@@ -77,10 +76,10 @@ export async function sendFacts(
 ): Promise<SentFacts> {
   const { store, project } = fleet;
   const { check, mirrors, isPastGrace = false, delayMs, send = createSendSnapshot() } = options;
-  const { readers = (cluster: Cluster) => snapshotReadersOf(fleet, name, cluster) } = options;
+  const { readLimit = () => askReadLimit(fleet) } = options;
 
   for (let attempt = 1; attempt <= MOST_ATTEMPTS; attempt++) {
-    // `head` has the etag and the format of the stored snapshot; it is not `head.json`. Read it before the scope, so
+    // `head` has the etag and the time of the stored snapshot; it is not `head.json`. Read it before the scope, so
     // that the write of a sender with an old scope fails if a command has stored a snapshot with a new one meanwhile.
     const head = await readHead(store, name);
     const cluster = await existingCluster(store, name);
@@ -120,15 +119,10 @@ export async function sendFacts(
       now: fleet.now(),
       // A cluster with `keys` uploads through the function, which has a limit of its own.
       limits: { held: reader.maxBytes, packed: cluster.keys ? MAX_ROUTED_DOCUMENT_BYTES : MAX_PACKED_FACTS_BYTES },
-      // If the function does not say which form it reads, keep that of the stored snapshot: the form before format 8
-      // would drop the last states of failing sources. A cluster that calls a Service gets the older form all the same.
-      readers: async () =>
-        (await readers(cluster)) ?? {
-          knowFormat8: head.version === FIRST_FORMAT.sourceStates && service === undefined,
-        },
+      // The function's limit does not count for a cluster whose reviews another server decides.
+      maxReadBytes: async () => (service === undefined ? (await readLimit())?.maxBytes : undefined),
       // A sender with its own access to the bucket may write only the key of its snapshot.
       mayHaveBase: mirrors !== undefined && cluster.keys !== undefined,
-      isFirstFormat: !cluster.routings,
       sealingKey: project.sealingKey,
       delayMs,
     });
@@ -146,8 +140,6 @@ export async function sendFacts(
 /**
  * Calls `sendFacts` for a command, which unlike a sender does not try again later. If only some lists fail, it waits
  * for `GRACE_MS` and sends again, this time without the sources that still fail.
- *
- * A function that does not know store format 8 would then treat all sources as old, so in that case the send fails.
  */
 export async function sendFactsOnce(
   fleet: Fleet,
@@ -160,11 +152,8 @@ export async function sendFactsOnce(
   } catch (error) {
     if (!(error instanceof ListFailure && error.isPartial)) throw error;
 
-    const readers = await snapshotReadersOf(fleet, name, await existingCluster(fleet.store, name));
-    if (!readers?.knowFormat8) throw error;
-
     await fleet.sleep(GRACE_MS);
-    return sendFacts(fleet, name, context, { ...options, isPastGrace: true, readers: async () => readers });
+    return sendFacts(fleet, name, context, { ...options, isPastGrace: true });
   }
 }
 

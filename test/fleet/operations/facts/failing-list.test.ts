@@ -97,17 +97,3 @@ it('an export is written while the sender reports an old source', async () => {
   expect(diagnostics).toContainEqual(expect.objectContaining({ code: 'old-source' }));
   expect(await fleet.world.verdict('prod', 'Secret', 'bad')).toBe('denied');
 });
-
-it('for an older function, a list that fails stops `facts push`, because all sources would count as old', async () => {
-  const { world, prod } = await start();
-  const current = world.app;
-  const isFormats = (request) => new URL(request.url).pathname === '/formats';
-  world.app = {
-    fetch: (request, env) => (isFormats(request) ? Response.json({ documents: 7 }) : current.fetch(request, env)),
-  };
-  breakParams(prod, FAULTS[0]);
-  world.writes.length = 0;
-
-  await expect(pushSnapshot(world.fleet(), 'prod')).rejects.toThrow('conversion webhook');
-  expect(world.writes).toEqual([]);
-});
