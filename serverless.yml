@@ -1,4 +1,4 @@
-# AWS Lambda behind a function URL. Try it with `npm run dev -- --lambda`; deploy it by docs/deploy/aws.md#from-a-clone.
+# AWS Lambda behind a function URL. Try it with `npm run dev -- --lambda`; deploy it by docs/deploy/aws.md#trial.
 # The API server cannot sign requests, so the URL is open to all: a cluster is who knows the token in its path.
 service: postern
 frameworkVersion: "4"

@@ -36,8 +36,6 @@ const anchorOf = (heading: string): string =>
 
 function isBroken(target, anchor) {
   if (!existsSync(join(root, target))) return true;
-  // A renamed section keeps its old anchor as an element.
-  if (anchor !== undefined && textOf(target).includes(`<a id="${anchor}"></a>`)) return false;
 
   const headings = anchor === undefined ? [] : [...textOf(target).matchAll(/^#+ (.+)$/gm)];
   return anchor !== undefined && !headings.some(([, heading = '']) => anchorOf(heading) === anchor);
@@ -112,11 +110,17 @@ it('only the changelog names a release of postern', () => {
   expect(PAGES.filter(namesRelease)).toEqual(['CHANGELOG.md']);
 });
 
-// The site's sidebar is made from this table.
-it('the index leads to every page', () => {
-  const table = textOf('docs/README.md');
-  const pages = PAGES.filter((page) => /^docs\/(?!adr\/|README)/.test(page));
-  expect(pages.filter((page) => !table.includes(`(${page.replace('docs/', '')})`))).toEqual([]);
+// The site's sidebars are made from these tables.
+it.each([
+  ['docs/', /^docs\/(?!adr\/|maintainers\/|README)/],
+  ['docs/maintainers/', /^docs\/maintainers\/(?!README)/],
+])('the index of %s has a row for each of its pages, and says what the page is for', (folder, pattern) => {
+  const rows = [...textOf(`${folder}README.md`).matchAll(/^\| \[.+?\]\((\w.+?)\) \| .+\. \|$/gm)];
+  expect(rows.map(([, path]) => folder + path).sort()).toEqual(PAGES.filter((page) => pattern.test(page)).sort());
+});
+
+it('no page keeps a hidden anchor for an old address', () => {
+  expect(PAGES.filter((page) => /<a id="\w/.test(textOf(page)))).toEqual([]);
 });
 
 it("the README's example policy is that of the tutorial", () => {

@@ -102,7 +102,7 @@ describe.skipIf(!browserPath)('the site', () => {
     const page = await open('');
     const links = await page.locator('.VPSidebar a').evaluateAll((all) => all.map((link) => link.href));
     const manual = readdirSync('docs', { recursive: true }).filter((name) =>
-      /^(?!adr\/|README|reference\/moved).*\.md$/.test(name),
+      /^(?!adr\/|maintainers\/|README).*\.md$/.test(name),
     );
 
     expect(links).toEqual(expect.arrayContaining(manual.map((name) => `${address}docs/${name.slice(0, -3)}.html`)));

@@ -12,7 +12,7 @@ clusters: []
 # More settings (docs/reference/settings.md). Secrets do not belong here.
 env:
   POSTERN_LOG_LEVEL: warn
-  # For traces (docs/operate/function.md#traces).
+  # For traces (docs/operate/traces.md).
   # OTEL_EXPORTER_OTLP_ENDPOINT: http://collector.monitoring:4318
 
 # The chart makes no Secret, so the state of a release holds no key.

@@ -14,7 +14,7 @@ const FALLBACK_BUCKET = 'postern-bundles';
 
 const LOCAL_HANDLER = 'deploy/clone/local-handler.handler';
 
-const ADVICE = 'Run `npm run deploy -- --lambda`, or take its steps by hand: docs/start/step-by-step.md';
+const ADVICE = 'Run `npm run deploy -- --lambda`, or take its steps by hand: docs/deploy/step-by-step.md';
 
 module.exports = class ClonePlugin {
   /**

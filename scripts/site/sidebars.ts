@@ -1,7 +1,6 @@
-/** The site's sidebars. The table in docs/README.md gives their order and their names, so that one list serves both. */
+/** The site's sidebars. The index pages give their order and their names, so that one list serves both. */
 import { posix } from 'node:path';
 import { byCategory, type ShippedPolicy } from '#authoring/catalog/shipped.ts';
-import { capitalized } from './markdown.ts';
 
 /** VitePress's `SidebarItem`. */
 interface Item {
@@ -11,19 +10,30 @@ interface Item {
   readonly items?: readonly Item[];
 }
 
-/** The sidebars by the path below which each is shown. */
-export function sidebars(index: string, shipped: readonly ShippedPolicy[]): Record<string, readonly Item[]> {
-  return { '/policies/': policySidebar(shipped), '/': manualSidebar(index) };
+const BACK: Item = { text: 'Back to the manual', link: '/' };
+
+/** The sidebars by the path below which each is shown. `read` returns the text of a file of the repository. */
+export function sidebars(
+  read: (path: string) => string,
+  shipped: readonly ShippedPolicy[],
+): Record<string, readonly Item[]> {
+  const ofIndex = (folder: string): readonly Item[] => indexSidebar(folder, read(`${folder}/README.md`));
+  return {
+    '/policies/': policySidebar(shipped),
+    '/docs/maintainers/': [BACK, ...ofIndex('docs/maintainers')],
+    '/': ofIndex('docs'),
+  };
 }
 
-/** A group for each row like `| start | [install](start/install.md), … |`. */
-function manualSidebar(index: string): readonly Item[] {
-  return [...index.matchAll(/^\| (\w+) \| (\[.+) \|/gm)].map(([, group = '', links = '']) => ({
-    text: capitalized(group),
+/** A group for each section of an index, with an item for each row like `| [Install](start/install.md) | … |`. */
+function indexSidebar(folder: string, index: string): readonly Item[] {
+  const [, ...sections] = index.split(/^## /m);
+  return sections.map((section) => ({
+    text: section.slice(0, section.indexOf('\n')).trim(),
     collapsed: false,
-    items: [...links.matchAll(/\[(.+?)\]\((.+?)\.md\)/g)].map(([, text = '', path = '']) => ({
-      text: capitalized(text),
-      link: posix.join('/docs', path),
+    items: [...section.matchAll(/^\| \[(.+?)\]\((.+?)\.md\)/gm)].map(([, text = '', path = '']) => ({
+      text: text.replaceAll('`', ''),
+      link: posix.join('/', folder, path),
     })),
   }));
 }
@@ -35,7 +45,7 @@ function policySidebar(shipped: readonly ShippedPolicy[]): readonly Item[] {
     items: policies.map(({ name }) => ({ text: name, link: `/policies/${name}/` })),
   }));
   return [
-    { text: 'Back to the manual', link: '/' },
+    BACK,
     { text: 'All shipped policies', link: '/docs/reference/policies' },
     ...categories,
   ];

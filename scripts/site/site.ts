@@ -47,7 +47,8 @@ function preview(built: string, base: string, port: number): void {
 async function collectPages(root: string, examples: readonly Example[], pages: string): Promise<void> {
   const shipped = await readShippedPolicies({ built: pathToFileURL(join(root, 'dist/')) });
   const files = linkedFiles(root, await policyPages(root, shipped, examples));
-  files.set('sidebars.json', JSON.stringify(sidebars(readFileSync(join(root, 'docs/README.md'), 'utf8'), shipped)));
+  const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+  files.set('sidebars.json', JSON.stringify(sidebars(read, shipped)));
 
   rmSync(pages, { recursive: true, force: true });
   for (const [path, content] of files) {

@@ -18,7 +18,7 @@ export async function projectOfStore(address: string, folder: string | undefined
   const publicKeys = [...(env['POSTERN_PUBLIC_KEYS']?.match(/[^\s,]+/g) ?? []), ...(ownKey ? [ownKey] : [])];
   if (isAddress(store) && publicKeys.length === 0)
     throw new InputError(
-      `a bucket must be signed, and there is no key. For a new bucket, \`${shellCommand(['postern', 'init', 'admission', '--store', store])}\` makes one; then add \`--project admission\` (docs/start/step-by-step.md). If you have a key, set POSTERN_SIGNING_KEY, or POSTERN_PUBLIC_KEYS only to read`,
+      `a bucket must be signed, and there is no key. For a new bucket, \`${shellCommand(['postern', 'init', 'admission', '--store', store])}\` makes one; then add \`--project admission\` (docs/deploy/step-by-step.md). If you have a key, set POSTERN_SIGNING_KEY, or POSTERN_PUBLIC_KEYS only to read`,
     );
   return { folder: resolve('.'), store, channel: 'stable', policies: [], publicKeys, signingKey: '', clusters: {} };
 }

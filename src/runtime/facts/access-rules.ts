@@ -5,7 +5,7 @@
  * `{"default": "NoOpinion", "rules": [{"user": "ann", "verb": "get", "decision": "Allow"}]}`
  *
  * The first rule that fits decides. A member that a rule leaves out fits anything. Where no rule fits, `default`
- * answers. See docs/reference/facts.md#the-file-of-facts.
+ * answers. See docs/guides/facts.md#facts-in-a-file.
  */
 
 import type { AccessAnswer, AccessNeed } from '#engine/policy';

@@ -82,7 +82,7 @@ async function hostDeployedArchive({ root, run }, account, lambda) {
 }
 
 /**
- * Follows docs/start/step-by-step.md up to a deployment, with the commands for the bucket that `init` prints. The
+ * Follows docs/deploy/step-by-step.md up to a deployment, with the commands for the bucket that `init` prints. The
  * project takes its tools from the clone around it. Returns its `root`, and a `run` in that folder.
  */
 async function deployInSteps(clone, store, deployStep) {

@@ -1,5 +1,5 @@
 /**
- * The code blocks of docs/start/step-by-step.md and docs/guides/hand-written-webhooks.md, each as its `script` and a
+ * The code blocks of docs/deploy/step-by-step.md and docs/guides/hand-written-webhooks.md, each as its `script` and a
  * pattern for the output that it `shows`.
  */
 import { patternOf, readPage } from '../../support/documentation.ts';
@@ -8,7 +8,7 @@ const BLOCKS = /^```sh(?: cloud)?\n(.*?)^```\n(?:\n```text\n(.*?)\n```)?/gms;
 const NAMES = ['init', 'publish', 'deployWorker', 'deployLambda', 'connect', 'see', 'urls', 'withoutCluster'];
 const HAND_WRITTEN = readPage('docs/guides/hand-written-webhooks.md');
 /** docs.cluster.ts runs the blocks of the second page that need no deployed function. */
-const PAGES = readPage('docs/start/step-by-step.md') + HAND_WRITTEN.replace(/^```sh\n.*?^```\n/gms, '');
+const PAGES = readPage('docs/deploy/step-by-step.md') + HAND_WRITTEN.replace(/^```sh\n.*?^```\n/gms, '');
 
 export const STEPS = Object.fromEntries(
   [...PAGES.matchAll(BLOCKS)].map(([, script, shown], index) => [

@@ -1,5 +1,5 @@
 /**
- * docs/start/step-by-step.md with a real API server, and the built functions on the tests' hosts. from-clone.cluster.ts
+ * docs/deploy/step-by-step.md with a real API server, and the built functions on the tests' hosts. from-clone.cluster.ts
  * also runs the page's commands for wrangler, osls and the AWS CLI.
  */
 import { join, resolve } from 'node:path';

@@ -111,7 +111,7 @@ async function playEpisode(cluster, dice, note, hasWrongClock) {
     if (backup.length > 0) judge.onRestore();
   }
 
-  /** The clock goes wrong once in an episode. A second jump can break the rules: docs/reference/facts.md#wrong-clocks. */
+  /** The clock goes wrong once in an episode. A second jump can break the rules: docs/guides/facts.md#a-snapshot-is-late. */
   function setClock(isAhead) {
     if (isAhead && wasClockAhead) return;
     wasClockAhead ||= isAhead;

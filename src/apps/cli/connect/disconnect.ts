@@ -13,7 +13,7 @@ import { readClusterArgument } from './cluster-name.ts';
 import { CONTEXT_FLAG } from './flags.ts';
 
 const STOP_DELIVERY =
-  'First stop Flux or Argo CD from delivering them, or it applies them again (docs/operate/teardown.md#from-a-cluster).';
+  'First stop Flux or Argo CD from delivering them, or it applies them again (docs/operate/teardown.md#from-a-cluster-with-flux-or-argo-cd).';
 
 export const disconnect: Verb = defineVerb({
   name: 'disconnect',

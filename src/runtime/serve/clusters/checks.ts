@@ -80,7 +80,7 @@ function describeCheck(cluster: string, before: ClusterState | undefined, after:
       cluster,
       result: 'failed',
       message:
-        'the store has no document of the cluster: connect the cluster, or follow docs/operate/recovery.md#the-bucket-is-lost',
+        'the store has no document of the cluster: connect the cluster, or follow docs/operate/recovery.md#the-bucket-is-lost-or-restored',
     };
   }
   const isSame =

@@ -132,7 +132,7 @@ export async function readClusterState(
       if (!state.document) return { checkedAt };
       throw new BundleError(
         'missing',
-        'the document of the cluster is missing: restore the store (docs/operate/recovery.md#the-bucket-is-lost)',
+        'the document of the cluster is missing: restore the store (docs/operate/recovery.md#the-bucket-is-lost-or-restored)',
       );
     }
     refuseOlder('the document of the cluster', state.document?.value, document.value);

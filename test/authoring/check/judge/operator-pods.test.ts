@@ -58,7 +58,7 @@ const deniedPaths = ({ findings }) =>
 
 /** The `objects` that the reference gives for a row of its table "Pods of operators". */
 function documentedObjects(words) {
-  const lines = readFileSync('docs/reference/exceptions.md', 'utf8').split('\n');
+  const lines = readFileSync('docs/guides/exceptions.md', 'utf8').split('\n');
   return parse(/`(\[.*\])`/.exec(lines.find((line) => line.startsWith('| the ') && line.includes(words)))[1]);
 }
 
