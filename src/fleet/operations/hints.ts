@@ -45,7 +45,7 @@ export function rolesCommand(job: 'plan' | 'sync'): string {
 export const SENDER_LOGS = '`kubectl -n postern logs deployment/postern-facts` in the cluster says why';
 
 /** Ends a message about old facts. */
-export const OLD_FACTS_RUNBOOK = '(docs/operate/troubleshooting.md#decided-by-the-last-state-of-the-source)';
+export const OLD_FACTS_RUNBOOK = '(docs/operate/troubleshooting.md#facts-are-old)';
 
 /**
  * The fix for a sender that has stopped. A joined cluster's key exists only in its namespace, so no apply restores it.
