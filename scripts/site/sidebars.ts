@@ -44,9 +44,5 @@ function policySidebar(shipped: readonly ShippedPolicy[]): readonly Item[] {
     collapsed: true,
     items: policies.map(({ name }) => ({ text: name, link: `/policies/${name}/` })),
   }));
-  return [
-    BACK,
-    { text: 'All shipped policies', link: '/docs/reference/policies' },
-    ...categories,
-  ];
+  return [BACK, { text: 'All shipped policies', link: '/docs/reference/policies' }, ...categories];
 }

@@ -573,7 +573,7 @@ describe('the current bundle', () => {
     [
       'a cluster document that is missing',
       (store) => Promise.resolve(forget(store, clusterKey('prod'))),
-      /the document of the cluster is missing: restore the store \(docs\/operate\/recovery.md#the-bucket-is-lost\)/,
+      /the document of the cluster is missing: restore the store \(docs\/operate\/recovery.md#the-bucket-is-lost-or-restored\)/,
     ],
     [
       'a bundle that cannot run',

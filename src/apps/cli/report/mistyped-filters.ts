@@ -10,7 +10,9 @@ export function requireOwners(owners: readonly string[], audits: readonly Filter
   const unknown = owners.find((owner) => owner !== '' && !known.has(owner));
   if (unknown === undefined) return;
   const others =
-    known.size > 0 ? `there are ${someOf([...known].sort(), 'owners')}` : 'see docs/guides/audit.md#how-objects-are-evaluated';
+    known.size > 0
+      ? `there are ${someOf([...known].sort(), 'owners')}`
+      : 'see docs/guides/audit.md#how-objects-are-evaluated';
   throw new InputError(oneLine(`no audit has a namespace of the owner \`${unknown}\`; ${others}`));
 }
 

@@ -47,7 +47,7 @@ it('a missing document is reported once if the cluster is expected, and never fo
     {
       cluster: 'dev',
       result: 'failed',
-      message: expect.stringMatching(/has no document.*recovery.md#the-bucket-is-lost$/),
+      message: expect.stringMatching(/has no document.*recovery.md#the-bucket-is-lost-or-restored$/),
     },
     { cluster: 'dev', result: 'unchanged' },
   ]);
