@@ -35,7 +35,7 @@ export const lint: Verb = defineVerb({
     project: PROJECT_FLAG,
     kubernetes: KUBERNETES_FLAG,
     prefilter: {
-      help: 'report bindings that need a call of the function even for compliant requests, and why; the default in a project that declares a cluster',
+      help: 'report the bindings that are not filtered also in a project without clusters, and those for which the webhooks have no room',
     },
     fix: { help: 'correct what has only one right form, in the files' },
     exclude: EXCLUDE_FLAG,
@@ -88,15 +88,16 @@ function filteringClusters(
   args: Arguments<'prefilter' | 'kubernetes'>,
 ): readonly FilteringCluster[] {
   const given = args.text('kubernetes');
+  const skipsFilters = !args.given('prefilter');
   const clusters = Object.entries(project?.clusters ?? {}).flatMap(([name, settings]) => {
     const { labels = {}, kubernetes = DEFAULT_VERSION } = settings;
     const { prefilter, failClosed } = webhookSettingsOf(project, settings);
     if (!project || !prefilter) return [];
     const excludedNamespaces = namespacesWithoutPolicies(project, settings);
-    return [{ name, labels, failClosed, excludedNamespaces, kubernetes: given ?? kubernetes }];
+    return [{ name, labels, failClosed, excludedNamespaces, skipsFilters, kubernetes: given ?? kubernetes }];
   });
   if (clusters.length > 0) return clusters;
-  return args.given('prefilter') || project?.prefilter ? [{ kubernetes: given ?? DEFAULT_VERSION }] : [];
+  return args.given('prefilter') || project?.prefilter ? [{ skipsFilters, kubernetes: given ?? DEFAULT_VERSION }] : [];
 }
 
 function annotationOf({ severity: level, code: title, message, help, span }: Diagnostic): string {

@@ -1,4 +1,4 @@
-/** Points at what keeps a binding from being filtered. It compiles the prefilter as `sync` does, so the room counts too. */
+/** Points at what keeps a binding from being filtered. */
 
 import { offsetToRange, type PolicyDocument } from '#compiler/compile';
 import { FOR_ADDED_KINDS, NO_ROOM } from '#compiler/prefilter';
@@ -15,8 +15,11 @@ import { fieldText, minorOf } from '#engine/kubernetes';
 import { allPolicies, type CompiledPolicies, viewOf, withoutGroups } from '#engine/policy';
 import { groupsOf, stringifyJson } from '#engine/values';
 
-/** A cluster that gets a prefilter. Without `labels` it stands for any cluster, and has every binding. */
-export interface FilteringCluster extends Pick<RoutingOptions, 'failClosed' | 'excludedNamespaces'> {
+/**
+ * A cluster that gets a prefilter. Without `labels` it stands for any cluster, and has every binding. With
+ * `skipsFilters`, its webhooks are not compiled, which takes most of the time, so a lack of room is not found.
+ */
+export interface FilteringCluster extends Pick<RoutingOptions, 'failClosed' | 'excludedNamespaces' | 'skipsFilters'> {
   readonly kubernetes: string;
   readonly name?: string;
   readonly labels?: Readonly<Record<string, string>>;
@@ -52,7 +55,7 @@ function unfilteredIn(
 ): readonly Diagnostic[] {
   const { entries, excluded } = planRouting([view], { ...options, prefilter: true, splitsVersions: true }).routing;
   // A cluster that is too old has no prefilter at all, and `sync` says that.
-  const withoutFilter = minorOf(options.kubernetes) < PREFILTER_SINCE ? undefined : NO_ROOM;
+  const withoutFilter = options.skipsFilters || minorOf(options.kubernetes) < PREFILTER_SINCE ? undefined : NO_ROOM;
   return entries
     .flatMap((entry) => subjectsOf(entry, view, excluded).map((subject) => ({ entry, subject })))
     .flatMap(({ entry, subject }): readonly Diagnostic[] => {

@@ -1,7 +1,10 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { compile, judgeOf, policy, rule } from '../../compiler/prefilter/judge.ts';
 import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 async function lint(expression, ...flags) {
   const { code, out, err } = await runPostern(['lint', '-', ...flags], {
@@ -50,5 +53,20 @@ it.each([
   const matchConstraints = { resourceRules: [rule(['widgets'], ['example.com'])] };
   expect(judgeOf(compile(policy('p', expression, { matchConstraints }))).obstacles).toEqual([
     expect.stringMatching(reason),
+  ]);
+});
+
+it('in a project with a cluster, it names an obstacle without the flag, and leaves the room to the plan', async () => {
+  const folder = temporaryFolder('lint');
+  const long = (index) => `object.metadata.name != '${index}${'a'.repeat(21_000)}'`;
+  const objects = [0, 1, 2, 3, 4].flatMap((index) => policy(`p${index}`, long(index)));
+  const all = [...objects, ...policy('facts', 'has(namespaceObject.metadata)')];
+  await writeFile(join(folder, 'all.yaml'), all.map((one) => stringify(one, { lineWidth: 0 })).join('---\n'));
+  await writeFile(join(folder, 'postern.yaml'), 'store: store\npolicies: [all.yaml]\nclusters: {prod: {}}\n');
+
+  const { out } = await runPostern(['lint', '--project', folder, '-o', 'json']);
+
+  expect(JSON.parse(out).diagnostics.filter(({ code }) => code === 'not-filtered')).toMatchObject([
+    { message: 'the binding `facts` is not filtered, because it reads `namespaceObject`' },
   ]);
 });
