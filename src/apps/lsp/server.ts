@@ -1,5 +1,5 @@
 /** The language server: what it knows of a folder of policies, and its answers to an editor. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
@@ -14,7 +14,7 @@ import {
   TextDocuments,
 } from 'vscode-languageserver/node';
 import { TextDocument } from 'vscode-languageserver-textdocument';
-import { pickDefinitions, TESTS_FILE } from '#authoring/files';
+import { pickDefinitions, readOptionalText, TESTS_FILE } from '#authoring/files';
 import { findTraps } from '#authoring/lint';
 import type { Io } from '#authoring/output';
 import { type Assist, assistFor, compilePolicies, type Hover } from '#compiler/compile';
@@ -193,11 +193,7 @@ function readFolder(
 
 /** Empty for a link that leads to a folder or nowhere. */
 function savedText(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
+  return readOptionalText(file) ?? '';
 }
 
 function rootOf(source: Source): Source {

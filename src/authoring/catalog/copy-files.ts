@@ -1,9 +1,7 @@
 /** The files of a policy's folder. */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type ManifestFile, reasonOf } from '#authoring/files';
-import { InputError } from '#engine/diagnostics';
+import { decodeText, type ManifestFile, readBytes } from '#authoring/files';
 
 export const POLICY = 'policy.yaml';
 export const BINDING = 'binding.yaml';
@@ -27,19 +25,14 @@ export async function readCopyFiles(folder: string): Promise<Map<string, string>
   const files = new Map<string, string>();
   for (const name of FILES) {
     const path = join(folder, name);
-    if (!existsSync(path)) continue;
-    try {
-      files.set(name, await readFile(path, 'utf8'));
-    } catch (error) {
-      throw new InputError(`cannot read \`${path}\`: ${reasonOf(error)}`, { cause: error });
-    }
+    if (existsSync(path)) files.set(name, decodeText(await readBytes(path), path));
   }
   return files;
 }
 
-/** The same without what editors differ in: each text has Unix line ends, also at its end, and no byte order mark. */
+/** The same without what editors differ in: each text has Unix line ends, also at its end. */
 export function normalized(files: CopyFiles): CopyFiles {
-  const plain = (text: string): string => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
+  const plain = (text: string): string => text.replaceAll('\r\n', '\n');
   return new Map([...files].map(([name, text]) => [name, plain(text.endsWith('\n') ? text : `${text}\n`)]));
 }
 

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import * as v from 'valibot';
-import { filesAt, writeWhole } from '#authoring/files';
+import { filesAt, readOptionalText, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { listPolicyChanges } from './changes.ts';
@@ -84,8 +84,8 @@ export function originFinder(io: Io): (folder: string, copy: CopyFiles) => Promi
 }
 
 async function readRecord(path: string): Promise<CopyOrigin> {
-  const text = await readFile(path, 'utf8').catch(() => '');
-  const result = v.safeParse(v.pipe(v.string(), v.parseJson(), RECORD), text.replace(/^\uFEFF/, ''));
+  const text = readOptionalText(path) ?? '';
+  const result = v.safeParse(v.pipe(v.string(), v.parseJson(), RECORD), text);
   if (result.success) return { ...result.output, files: new Map(Object.entries(result.output.files)) };
   throw new InputError(`\`${path}\` is damaged, or from a newer postern: restore it from Git, or delete it`);
 }

@@ -22,6 +22,14 @@ export { findPackages, type Package, renderArguments, renderCommand, withParents
 export { loadPolicyFiles } from './policy-files.ts';
 export { NOT_QUOTED, quotableIn, SEE_DETAILS, withoutQuotes } from './quotable.ts';
 export { readDocument, readSettingsDocument } from './read-document.ts';
-export { decodeText, MAX_INPUT_BYTES, openText, readBytes, readText, textChunks } from './read-text.ts';
+export {
+  decodeText,
+  MAX_INPUT_BYTES,
+  openText,
+  readBytes,
+  readOptionalText,
+  readText,
+  textChunks,
+} from './read-text.ts';
 export { stampOfFiles, watchFiles } from './watch-files.ts';
 export { writeWhole } from './write-whole.ts';

@@ -13,6 +13,19 @@ export async function readText(path: string, io: Io): Promise<string> {
   return decodeText(path === '-' ? await io.stdin() : await readBytes(path), path);
 }
 
+/**
+ * The text of a file that need not exist, or need not be text. `undefined` if it cannot be read. Bytes that are not
+ * UTF-8 become U+FFFD.
+ */
+export function readOptionalText(path: string): string | undefined {
+  try {
+    const bytes = readFileSync(path);
+    return new TextDecoder(markedEncodingOf(bytes)).decode(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
 /** A regular file is read synchronously: a project has hundreds of small ones, and that takes far less CPU time. Throws `InputError`. */
 export async function readBytes(path: string): Promise<Buffer> {
   try {
@@ -102,17 +115,25 @@ export function decodeText(bytes: Uint8Array, name: string): string {
 }
 
 function encodingOf(bytes: Uint8Array, name: string): string {
-  const [mark] = MARKS.find(([, first]) => first.every((byte, index) => bytes[index] === byte)) ?? ['utf-8'];
-  if (mark === 'gzip')
+  if (beginsWith(bytes, GZIP))
     throw new InputError(
       `\`${name}\` is a compiled bundle: give the YAML files that it was made from. Publishing compiles those into the same bundle`,
     );
-  return mark;
+  return markedEncodingOf(bytes);
 }
 
-/** The first bytes of what is not UTF-8. */
+/** `TextDecoder` drops a byte order mark, but does not choose the encoding by it. */
+function markedEncodingOf(bytes: Uint8Array): string {
+  const [encoding = 'utf-8'] = MARKS.find(([, mark]) => beginsWith(bytes, mark)) ?? [];
+  return encoding;
+}
+
+function beginsWith(bytes: Uint8Array, first: readonly number[]): boolean {
+  return first.every((byte, index) => bytes[index] === byte);
+}
+
+const GZIP = [0x1f, 0x8b];
 const MARKS = [
-  ['gzip', [0x1f, 0x8b]],
   ['utf-16le', [0xff, 0xfe]],
   ['utf-16be', [0xfe, 0xff]],
 ] as const;

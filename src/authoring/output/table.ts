@@ -1,3 +1,4 @@
+import { ageInUnit } from '#engine/values';
 import { oneLine } from './escape.ts';
 import { COLUMNS } from './layout.ts';
 
@@ -24,18 +25,9 @@ export function table(cells: readonly (readonly string[])[], columns: number = C
 
 /** How long ago a time was: `12 s`, `5 min`, `3 h`, `8 days`. */
 export function age(time: string | undefined, now: number): string {
-  const seconds = (now - Date.parse(time ?? '')) / 1000;
-  if (!Number.isFinite(seconds)) return '-';
-  for (const [limit, size, unit] of UNITS)
-    if (seconds < limit) return `${Math.max(0, Math.floor(seconds / size))} ${unit}`;
-  return `${Math.floor(seconds / 86_400)} days`;
+  const { count, unit } = ageInUnit(now - Date.parse(time ?? ''));
+  return Number.isNaN(count) ? '-' : `${Math.floor(count)} ${unit.short}`;
 }
-
-const UNITS: readonly (readonly [limit: number, size: number, unit: string])[] = [
-  [120, 1, 's'],
-  [7_200, 60, 'min'],
-  [172_800, 3_600, 'h'],
-];
 
 /** The beginning of a digest, enough to tell bundles apart. */
 export function shortDigest(digest: string): string {

@@ -9,7 +9,6 @@ import { textOfCodes } from './utf8.ts';
 export type Base64Result = { readonly text: string } | { readonly offset: number };
 
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
-const PADDING = 61;
 /** The text without line breaks. Its length must be a multiple of 4. */
 const VALID = /^[A-Za-z0-9+/]*={0,2}$/;
 
@@ -57,15 +56,6 @@ function skipBreaks(text: string, start: number): number {
 }
 
 /** The base64 text of some bytes. */
-export function encodeBase64(bytes: ArrayLike<number>): string {
-  const codes = new Uint8Array(4 * Math.ceil(bytes.length / 3)).fill(PADDING);
-  for (let at = 0, out = 0; at < bytes.length; at += 3, out += 4) {
-    const left = bytes.length - at;
-    const word = ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
-    codes[out] = ALPHABET.charCodeAt(word >> 18);
-    codes[out + 1] = ALPHABET.charCodeAt((word >> 12) & 63);
-    if (left > 1) codes[out + 2] = ALPHABET.charCodeAt((word >> 6) & 63);
-    if (left > 2) codes[out + 3] = ALPHABET.charCodeAt(word & 63);
-  }
-  return textOfCodes(codes);
+export function encodeBase64(bytes: readonly number[] | Uint8Array): string {
+  return btoa(textOfCodes(bytes));
 }

@@ -44,6 +44,6 @@ export { once } from './once.ts';
 export { order, sortedEntries } from './order.ts';
 export { plural } from './plural.ts';
 export { timeSince } from './time-since.ts';
-export { DAY_MS, HOUR_MS, MINUTE_MS, WEEK_MS } from './time-units.ts';
+export { ageInUnit, DAY_MS, HOUR_MS, MINUTE_MS, WEEK_MS } from './time-units.ts';
 export { cutUtf8, decodeUtf8, decodeUtf8Lossy, encodeUtf8, textOfCodes, utf8Length } from './utf8.ts';
 export { OutOfTime, OutOfWork, unbounded, Work } from './work.ts';

@@ -1,20 +1,10 @@
-/** UTF-8 without `TextEncoder`: the core layers use only what is part of the language. */
+/** UTF-8 as Go counts, cuts and decodes it. `TextDecoder` replaces a wrong sequence as a whole, and Go each of its bytes. */
 
-/** The first byte of a character that has so many bytes, without its bits of the code. */
-const LEADS = [0, 0, 0xc0, 0xe0, 0xf0];
+const ENCODER = new TextEncoder();
 
 /** The bytes of a well-formed string. */
 export function encodeUtf8(text: string): Uint8Array {
-  const bytes = new Uint8Array(utf8Length(text));
-  let at = 0;
-  for (let index = 0; index < text.length; index++) {
-    const code = text.codePointAt(index) ?? 0;
-    const width = widthOf(code);
-    if (width === 4) index++;
-    bytes[at++] = (LEADS[width] ?? 0) | (code >> (6 * (width - 1)));
-    for (let shift = 6 * (width - 2); shift >= 0; shift -= 6) bytes[at++] = 0x80 | ((code >> shift) & 0x3f);
-  }
-  return bytes;
+  return ENCODER.encode(text);
 }
 
 const BEYOND_ASCII = /[^\u0000-\u007f]/;

@@ -1,10 +1,10 @@
 /** The dependencies of operations on a fleet: a store, clusters, the function and a clock. Tests supply their own. */
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { mkdir, rm, rmdir } from 'node:fs/promises';
 import { dirname, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { reasonOf, writeWhole } from '#authoring/files';
+import { readOptionalText, reasonOf, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { readTestFiles, type TestText } from '#authoring/simulate/samples';
 import { type ClusterClient, contextNames, kubectlClient, toolEnvironment } from '#cluster-client';
@@ -120,11 +120,7 @@ export type Disk = Pick<Fleet, 'readFile' | 'listFolder' | 'writeFile' | 'remove
  */
 export const DISK: Disk = {
   async readFile(path) {
-    try {
-      return readFileSync(path, 'utf8').replaceAll('\r\n', '\n');
-    } catch {
-      return undefined;
-    }
+    return readOptionalText(path)?.replaceAll('\r\n', '\n');
   },
   async listFolder(path) {
     try {

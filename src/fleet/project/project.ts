@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
-import { decodeText, readBytes, readSettingsDocument } from '#authoring/files';
+import { decodeText, readBytes, readOptionalText, readSettingsDocument } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type Read, readBy } from '#engine/schema';
@@ -131,7 +131,7 @@ export function readProjectUnsealingKey(project: Project, io: Io): Promise<strin
 }
 
 async function readSecret({ folder }: Project, io: Io, variable: string, file: string): Promise<string> {
-  return io.env[variable] || (await readFile(join(folder, SECRETS, file), 'utf8').catch(() => '')).trim();
+  return io.env[variable] || (readOptionalText(join(folder, SECRETS, file)) ?? '').trim();
 }
 
 /** The store of the project without its signatures. Throws `InputError`. */
@@ -190,7 +190,7 @@ export async function findSigner(
   const remote = remoteKeyOf(signingKey, io.env);
   if (remote) return openRemoteSigner(remote, publicKeys, io.env);
 
-  const pem = io.env['POSTERN_SIGNING_KEY'] || (await readFile(signingKey, 'utf8').catch(() => ''));
+  const pem = io.env['POSTERN_SIGNING_KEY'] || (readOptionalText(signingKey) ?? '');
   if (pem === '') return undefined;
   const signer = await readSigningKey(pem).catch(() => {
     throw new InputError('the signing key is not an Ed25519 key in PEM form');

@@ -1,10 +1,11 @@
 /** A report in the text format of Prometheus, version 0.0.4: for the textfile collector of node_exporter, or a Pushgateway. */
+
 import { groupsOf } from '#engine/values';
+import { type Labels, labelText, metricLines } from '#runtime/serve/telemetry/prometheus-text.ts';
 import { countRequests } from './request-count.ts';
 import type { FilteredAudit, PolicyInfo } from './standing.ts';
 import type { ObjectViolation } from './summary.ts';
 
-type Labels = Readonly<Record<string, string>>;
 type Sample = readonly [labels: Labels, value: number];
 
 /**
@@ -66,16 +67,8 @@ export function prometheusText(
 function gauge(name: string, help: string, samples: readonly Sample[]): string {
   const sums = new Map<string, number>();
   for (const [labels, value] of samples) {
-    const text = Object.entries(labels)
-      .map(([label, content]) => `${label}="${escaped(content)}"`)
-      .join(',');
+    const text = labelText(labels);
     sums.set(text, (sums.get(text) ?? 0) + value);
   }
-  const lines = [...sums].map(([labels, value]) => `${name}{${labels}} ${value}\n`);
-  return `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${lines.join('')}`;
-}
-
-/** The format has escapes only for a backslash, a quote and a line feed, and must be valid UTF-8. */
-function escaped(text: string): string {
-  return text.replace(/[\\"]/g, '\\$&').replace(/[\p{Cc}\p{Cs}]/gu, (one) => (one === '\n' ? '\\n' : ' '));
+  return `${metricLines('gauge', name, help, sums).join('\n')}\n`;
 }

@@ -1,8 +1,8 @@
 /** The files with which an application's repository runs `postern check` by this project's policies: in its CI, and before a commit. */
 
-import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { withLineEndsOf } from '#authoring/files';
+import { readOptionalText, withLineEndsOf } from '#authoring/files';
 import { readsBackAs } from '#authoring/files/edit-yaml.ts';
 import { shellCommand } from '#authoring/output';
 import { readYamlValues } from '#compiler/manifest';
@@ -64,7 +64,7 @@ async function addHook(path: string, id: string, entry: string): Promise<void> {
   const after = `${before.trimEnd()}\n${hook}`.trimStart();
   if (!readsBackAs(after, [[...hooks, ...readHooks(hook)]])) return;
 
-  await replaceText(path, before === '' ? after : withLineEndsOf(await readFile(path, 'utf8'), after));
+  await replaceText(path, before === '' ? after : withLineEndsOf(readOptionalText(path) ?? '', after));
 }
 
 /** None for a text that is not a list in YAML. */

@@ -1,19 +1,16 @@
 /** Reads and writes the text files of a project. */
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, realpath, rename, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { reasonOf } from '#authoring/files';
+import { decodeText, readOptionalText, reasonOf, writeWhole } from '#authoring/files';
 import { InputError } from '#engine/diagnostics';
 import { SECRETS } from '#fleet/project';
 
 export const HOOK = '.githooks/pre-commit';
 
 /** Reads a text file, with Unix line ends. `undefined` if it cannot be read. */
-export function readTextIfPresent(path: string): Promise<string | undefined> {
-  return readFile(path, 'utf8').then(
-    (text) => text.replaceAll('\r\n', '\n'),
-    () => undefined,
-  );
+export async function readTextIfPresent(path: string): Promise<string | undefined> {
+  return readOptionalText(path)?.replaceAll('\r\n', '\n');
 }
 
 /** A file of the package. With Unix line ends, also if the package is a clone that has those of Windows. */
@@ -26,7 +23,7 @@ export async function writeNew(folder: string, name: string, text: string): Prom
   const path = join(folder, name);
   const publicMode = name === HOOK ? 0o755 : 0o644;
   try {
-    if (existsSync(path)) return await readFile(path, 'utf8');
+    if (existsSync(path)) return decodeText(await readFile(path), path);
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, text, { flag: 'wx', mode: dirname(name) === SECRETS ? 0o600 : publicMode });
     return text;
@@ -37,15 +34,8 @@ export async function writeNew(folder: string, name: string, text: string): Prom
 
 /** A run that is killed leaves the old text or the new one. The mode and a link stay. Throws `InputError`. */
 export async function replaceText(path: string, text: string): Promise<void> {
-  try {
-    const target = existsSync(path) ? await realpath(path) : path;
-    const { mode } = existsSync(path) ? await stat(path) : { mode: 0o644 };
-
-    const draft = `${target}.${process.pid}.tmp`;
-    await mkdir(dirname(target), { recursive: true });
-    await writeFile(draft, text, { mode });
-    await rename(draft, target);
-  } catch (error) {
+  await mkdir(dirname(path), { recursive: true }).catch((error: unknown) => {
     throw new InputError(`cannot write \`${path}\`: ${reasonOf(error)}`, { cause: error });
-  }
+  });
+  await writeWhole(path, text);
 }

@@ -5,9 +5,11 @@
  *   their text. The caller writes them, or merges them with the user's changes.
  * - Copies in `postern/`, such as the built command. They belong to postern, and an upgrade overwrites them.
  */
+
 import { existsSync } from 'node:fs';
-import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { readOptionalText } from '#authoring/files';
 import { parseJson, stringAt } from '#engine/values';
 import { IMAGE_FILE, namesOf, RESERVE_FILE, SECRETS } from '#fleet/project';
 import { writeApplicationCheck } from './application-check.ts';
@@ -143,7 +145,7 @@ async function writeGeneratedFiles(source: string, folder: string, values: Proje
 async function writeApplicationSet(source: string, folder: string, values: ProjectValues): Promise<void> {
   const path = copyOf(folder, APPLICATION_SET);
   const template = await readPackaged(join(source, APPLICATION_SET));
-  const existing = existsSync(path) ? await readFile(path, 'utf8') : '';
+  const existing = readOptionalText(path) ?? '';
 
   await writeFile(path, withUserFields(applicationSetText(template, values), existing, values));
 }

@@ -81,7 +81,7 @@ const misreading = (change) => (store) => ({
     const got = await store.get(key, options);
     if (!got.bytes || !key.startsWith('clusters/')) return got;
     const cluster = JSON.parse(new TextDecoder().decode(got.bytes));
-    cluster.connection.suspensions = cluster.connection.suspensions?.flatMap(change);
+    cluster.suspensions = cluster.suspensions?.flatMap(change);
     return { ...got, bytes: toBytes(JSON.stringify(cluster)) };
   },
 });
@@ -106,22 +106,9 @@ const miswriting = (part, change) => ({
   },
 });
 
-function withSuspensionsAsField(bytes) {
-  const {
-    connection: { suspensions, ...connection },
-    ...cluster
-  } = JSON.parse(bytes);
-  return toBytes(JSON.stringify({ ...cluster, connection, suspensions }));
-}
 const withoutFiles = (bytes) => gzip(toBytes(String(gunzipSync(bytes)).replace(/"files":\[.*?\]/, '"files":[]')));
 
 planted([
-  [
-    'a suspension is a new field',
-    miswriting('clusters/', withSuspensionsAsField),
-    /^.*0\.7\.0 in \w+ cannot read/,
-    seed,
-  ],
   ['a roll-up forgets its files', miswriting('/rollups/', withoutFiles), /^.*a reader counts/, seed],
   ['a format is raised for an older reader', { hidesFormat: true }, /^.*older reader in one cannot read/, seed + 1],
 ])('it notices if %s', { timeout: 600_000 }, async (_, broken, fault, firstSeed) => {

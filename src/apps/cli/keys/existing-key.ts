@@ -1,6 +1,6 @@
 /** Finds the public key of what somebody gives to `postern keys add`, and checks a key in a service. */
 
-import { readFile } from 'node:fs/promises';
+import { readOptionalText } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { identifyKey, isKeyAddress, type KeyService, openKeyService, publicKeyOf } from '#fleet/project';
@@ -32,7 +32,7 @@ export async function existingKey(given: string, { env }: Io): Promise<NewKey> {
   }
 
   // The argument is not quoted, because it could be a private key.
-  const inFile = keyIn((await readFile(given, 'utf8').catch(() => '')).trim());
+  const inFile = keyIn(readOptionalText(given)?.trim() ?? '');
   if (!isPublicKey(inFile))
     throw new InputError(
       'give nothing to make a new key, or an existing one: an address like awskms:///alias/postern, a public key like `ed25519:…`, or a file with an Ed25519 public key in PEM or base64',

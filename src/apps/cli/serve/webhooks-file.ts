@@ -1,6 +1,4 @@
-/** `serve --webhooks`: the configurations that make a cluster call this server. */
-import { readFile } from 'node:fs/promises';
-import { writeWhole } from '#authoring/files';
+import { readOptionalText, writeWhole } from '#authoring/files';
 import { type Io, printDiagnostics, shellCommand } from '#authoring/output';
 import { writeYaml } from '#compiler/manifest';
 import { type WebhookAddress, webhookConfigurations } from '#compiler/webhook';
@@ -16,7 +14,7 @@ const HEADER = '# Written by `postern serve`, with its token. Each start writes 
 export async function requireOwnFile(path: string): Promise<void> {
   if (path === '-') throw new InputError('--webhooks needs a file, because standard output has the log');
 
-  const text = await readFile(path, 'utf8').catch(() => '');
+  const text = readOptionalText(path) ?? '';
   if (text !== '' && !text.startsWith(HEADER))
     throw new InputError(`--webhooks would overwrite \`${path}\`, which \`serve\` has not written: name another file`);
 }

@@ -1,18 +1,13 @@
 /** Times for people. */
 
-const UNITS: readonly (readonly [limit: number, seconds: number, unit: Intl.RelativeTimeFormatUnit])[] = [
-  [120, 1, 'second'],
-  [7_200, 60, 'minute'],
-  [172_800, 3_600, 'hour'],
-  [Number.POSITIVE_INFINITY, 86_400, 'day'],
-];
+import { ageInUnit } from '#engine/values';
+
 const FORMAT = new Intl.RelativeTimeFormat('en', { numeric: 'always' });
 
 /** `3 hours ago`; a dash for a time that is not known. */
 export function formatTimeAgo(time: string | undefined): string {
-  const seconds = (Date.now() - Date.parse(time ?? '')) / 1000;
-  const [, size, unit] = UNITS.find(([limit]) => seconds < limit) ?? [];
-  return size === undefined || unit === undefined ? '–' : FORMAT.format(-Math.max(0, Math.floor(seconds / size)), unit);
+  const { count, unit } = ageInUnit(Date.now() - Date.parse(time ?? ''));
+  return Number.isNaN(count) ? '–' : FORMAT.format(-Math.floor(count), unit.name);
 }
 
 /** `2026-12-17 14:05`, for a time in UTC. */

@@ -3,9 +3,8 @@
  * which folder or chart is deployed to which namespace (gitops.ts).
  */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve, sep } from 'node:path';
-import { isOwnOutput, type Package, withParents } from '#authoring/files';
+import { isOwnOutput, type Package, readOptionalText, withParents } from '#authoring/files';
 import { editAt, stringAt } from '#engine/values';
 import { formatObjectName, type ObjectToJudge, type SkippedInput, skipped } from '../results.ts';
 import { builtinResourceOf } from './builtin-kinds.ts';
@@ -54,7 +53,7 @@ export async function locateDeliveries(deliveries: readonly GitOpsDelivery[]): P
 }
 
 async function remotesOf(checkout: string | undefined): Promise<readonly string[]> {
-  const config = checkout ? await readFile(join(checkout, '.git', 'config'), 'utf8').catch(() => '') : '';
+  const config = (checkout && readOptionalText(join(checkout, '.git', 'config'))) ?? '';
   return [...config.matchAll(/\burl = (\S+)/g)].map(([, url = '']) => repositoryOf(url));
 }
 

@@ -1,5 +1,5 @@
 /** Finds the line of each Pod template of a custom workload, so that a finding can point to it. */
-import { readFileSync } from 'node:fs';
+import { readOptionalText } from '#authoring/files';
 import { customPodTemplates } from '#authoring/simulate';
 import { type FieldPath, fieldText } from '#engine/kubernetes';
 import { memo } from '#engine/values';
@@ -38,11 +38,7 @@ export function cachingLineReader(): ReadLines {
 }
 
 function readLines(file: string): readonly string[] {
-  try {
-    return readFileSync(file, 'utf8').split('\n');
-  } catch {
-    return [];
-  }
+  return readOptionalText(file)?.split('\n') ?? [];
 }
 
 /** Returns the lines from the number `first` to the next `---`. */

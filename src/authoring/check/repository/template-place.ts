@@ -1,6 +1,7 @@
 /** Traces an object of a rendered Helm chart back to a line of its template. */
-import { readFileSync } from 'node:fs';
+
 import { dirname, join } from 'node:path';
+import { readOptionalText } from '#authoring/files';
 import { groupBy, memo, stringAt } from '#engine/values';
 import type { PlaceFinder } from './documents.ts';
 
@@ -45,11 +46,8 @@ export function templatePlaces(chart: string): PlaceFinder {
 
     const file = join(dirname(chart), path);
     const lineOf = cached(file, () => {
-      try {
-        return lineFinder(splitTemplate(readFileSync(file, 'utf8')));
-      } catch {
-        return undefined;
-      }
+      const text = readOptionalText(file);
+      return text === undefined ? undefined : lineFinder(splitTemplate(text));
     });
     return lineOf && { file, line: lineOf(document, stringAt(object, 'kind')) };
   };

@@ -32,7 +32,7 @@ function parseStrictJson(text: string): void {
 
 function isValid(text: string, parse: (text: string) => unknown): boolean {
   try {
-    parse(text.replace(/^\uFEFF/, ''));
+    parse(text);
     return true;
   } catch {
     return false;

@@ -3,10 +3,9 @@
  * files.
  */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
-import { mergeText, withLineEndsOf } from '#authoring/files';
+import { mergeText, readOptionalText, withLineEndsOf } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { loadProject, releasedImage } from '#fleet/project';
 import { CI_SYSTEMS, workflowPath } from '../ci/systems.ts';
@@ -133,7 +132,7 @@ async function upgradeFile(
     };
 
   const merged: MergedWorkflow = withSyntaxCheck(name, yours, byLine);
-  const text = withLineEndsOf(await readFile(path, 'utf8'), merged.text);
+  const text = withLineEndsOf(readOptionalText(path) ?? '', merged.text);
   await replaceText(merged.hasConflict ? conflictPath : path, text);
   if (merged.hasConflict) return { name, template, warning };
 

@@ -9,7 +9,9 @@
  * - Lagging: it was confirmed earlier, but within `maxAgeSeconds`. It answers, with a warning.
  * - Old: the sender cannot list it, or it was confirmed longer ago than that. Its objects are its "last state".
  */
+
 import type { Facts, Needs } from '#engine/policy';
+import { ageInUnit } from '#engine/values';
 import { FactError, paramSource, REFUSED_SNAPSHOT, type Snapshot, stateOfSource } from '#runtime/facts';
 import type { FactsReference } from './fact-sources.ts';
 
@@ -119,7 +121,6 @@ export function withOldAbsences(facts: Facts, needs: Needs, oldOf: (source: stri
 
 /** Formats a duration for a message: `90 seconds`, `5 minutes` or `3 hours`. */
 export function ageText(ms: number): string {
-  const seconds = Math.max(0, Math.round(ms / 1000));
-  if (seconds < 120) return `${seconds} seconds`;
-  return seconds < 7_200 ? `${Math.round(seconds / 60)} minutes` : `${Math.round(seconds / 3_600)} hours`;
+  const { count, unit } = ageInUnit(ms);
+  return `${Math.round(count)} ${unit.name}s`;
 }

@@ -5,7 +5,9 @@
  * No series is ever removed, so callers must not pass a cluster's name that anybody could have made up. Users'
  * dashboards rely on the metrics' names, which docs/reference/interfaces.md lists.
  */
+
 import type { Decision } from '#engine/policy';
+import { escapeLabelValue, type Labels, labelText, metricLines } from './prometheus-text.ts';
 import type { Waited } from './waits.ts';
 
 /** The upper bounds of the histogram of durations, in seconds. */
@@ -45,8 +47,6 @@ export interface Gauge {
   readonly help: string;
   readonly values: readonly { readonly labels: Labels; readonly value: number }[];
 }
-
-type Labels = Readonly<Record<string, string>>;
 
 interface HistogramSeries {
   /** One for each of the `BUCKETS`. */
@@ -156,11 +156,8 @@ function addCount(counts: Map<string, number>, key: string, amount = 1): void {
   counts.set(key, (counts.get(key) ?? 0) + amount);
 }
 
-/** Renders a counter: its two lines of metadata, and a line for each series. */
 function counter(name: string, help: string, counts: ReadonlyMap<string, number>): string[] {
-  const lines = [`# HELP ${name} ${help}`, `# TYPE ${name} counter`];
-  for (const [labels, count] of counts) lines.push(`${name}{${labels}} ${count}`);
-  return lines;
+  return metricLines('counter', name, help, counts);
 }
 
 function histogram(name: string, help: string, series: ReadonlyMap<string, HistogramSeries>): string[] {
@@ -177,16 +174,6 @@ function histogram(name: string, help: string, series: ReadonlyMap<string, Histo
 }
 
 function gauge({ name, help, values }: Gauge): string[] {
-  const samples = values.map(({ labels, value }) => `${name}{${labelText(labels)}} ${value}`);
-  return [`# HELP ${name} ${help}`, `# TYPE ${name} gauge`, ...samples];
-}
-
-function labelText(labels: Labels): string {
-  return Object.entries(labels)
-    .map(([name, value]) => `${name}="${escapeLabelValue(value)}"`)
-    .join(',');
-}
-
-function escapeLabelValue(value: string): string {
-  return /[\\"\n]/.test(value) ? value.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n') : value;
+  const series = values.map(({ labels, value }) => [labelText(labels), value] as const);
+  return metricLines('gauge', name, help, series);
 }

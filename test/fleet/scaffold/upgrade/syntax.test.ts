@@ -6,7 +6,6 @@ const check = (name, yours, text) => withSyntaxCheck(name, yours, { text, hasCon
 
 it.each([
   ['a repeated table', 'a.toml', '[a]\nb = 1\n', '[a]\nb = 2\n[a]\nb = 1\n'],
-  ['a repeated key after a BOM', 'a.toml', '\uFEFFb = 1', '\uFEFFb = 1\nb = 2'],
   ['a missing comma', 'package.json', '{\n"a": 1\n}\n', '{\n"a": 1\n"b": 2\n}\n'],
   ['a repeated key', 'package.json', '{\n\t"a": 1\n}\n', '{\n\t"a": 2,\n\t"a": 1\n}\n'],
 ])('%s in %s is a conflict', (_, name, yours, text) => {
