@@ -7,7 +7,7 @@
  */
 import { encodeUtf8, isObject, type JsonObject, objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
 
-/** The manager of a sender's reports. Commands up to 0.9.0 applied everything under this name too. */
+/** The manager of a sender's reports. A cluster can also have other objects of postern's under this name. */
 export const FIELD_MANAGER = 'postern';
 
 /** The manager of commands. Flux takes over the fields of each manager whose name begins with `kubectl`. */

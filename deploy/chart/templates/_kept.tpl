@@ -1,6 +1,6 @@
 {{- /*
-Values that are null keep what the release has. The defaults of 0.4.0 and 0.5.0 differ, so any fixed one would change the
-releases of one of them: it would open a port, need a further right, or take away a quota that GKE demands.
+Values that are null keep what the release has. Installed releases differ in these values, so any fixed default would change
+some of them: it would open a port, need a further right, or take away a quota that GKE demands.
 */}}
 
 {{- /* Takes (list root value apiVersion kind). Not empty if the release gets its object of that kind. */}}

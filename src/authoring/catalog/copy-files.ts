@@ -7,7 +7,7 @@ export const POLICY = 'policy.yaml';
 export const BINDING = 'binding.yaml';
 /** What replaces `BINDING` to deny. Neither postern nor kubectl reads it in a folder. */
 export const DENY_OFF = 'deny.yaml.off';
-/** Where copies made by the first releases have their denying binding. */
+/** Where a copy without `DENY_OFF` can have its denying binding. */
 export const OLD_DENY = 'deny.yaml';
 export const PARAMS = 'params.yaml';
 export const TESTS = 'test/tests.yaml';

@@ -2,7 +2,7 @@
  * Reads a line of the decision log, and finds the object that it is about. The line itself does not have the object.
  *
  * `postern check --explain --decision <line>` then judges that object again, and replay.ts compares the results. The
- * line can come from an older function, so any field but `event` and `resource` may be missing.
+ * line can be of any age, so any field but `event` and `resource` may be missing.
  */
 
 import { readDocument, readText } from '#authoring/files';
@@ -39,7 +39,7 @@ export interface LoggedReview {
   readonly result: string;
   readonly revision?: number;
   readonly decisions: readonly Readonly<Record<'policy' | 'check' | 'action' | 'message', string>>[];
-  /** Older functions only say that there was a patch. */
+  /** Some lines only say that there was a patch. */
   readonly isPatched: boolean;
   readonly patchedBy: readonly string[];
   /** All that the line says about its result: `privileged-containers: Deny: …`. */

@@ -102,7 +102,7 @@ function missingDecisions(line: LoggedReview, { decisions }: Outcome): readonly 
 
 function patchDifferences({ isPatched, patchedBy }: LoggedReview, outcome: Outcome): readonly string[] {
   const now = policyPatches(outcome).map(({ policy }) => policy);
-  // The line of an older function names no policies.
+  // A line need not name the policies.
   if (isPatched && patchedBy.length === 0) return now.length === 0 ? ['it was patched, and is not now'] : [];
 
   return [

@@ -1,6 +1,6 @@
 /**
- * Finds what a check denies besides the values that `allow` can list, by running it on trial Pods. Up to 0.5.0, an
- * exception with `allow` excused that too.
+ * Finds what a check denies besides the values that `allow` can list, by running it on trial Pods. An exception
+ * with `allow` does not excuse that.
  */
 
 import { assumedCluster, buildRequest, clusterKindsFor } from '#authoring/simulate';

@@ -1,6 +1,6 @@
 /**
  * The words `from-<bound>` and `before-<bound>` restrict an entry to a range of policy names, so that another entry can
- * run between two of its policies. Store format 9: an older function ignores them, and would run those policies twice.
+ * run between two of its policies. They are of store format 9.
  */
 
 export interface NameRange {

@@ -1,4 +1,4 @@
-/** A store that a flag names, as the first release had it: there may be no `postern.yaml`. */
+/** A store that a flag names. There may be no `postern.yaml`. */
 import { resolve } from 'node:path';
 import { type Io, shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';

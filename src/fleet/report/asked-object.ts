@@ -57,7 +57,7 @@ export function relationOf(asked: AskedObject, record: RequestRecord): Relation 
   if (isOwnResource && name === asked.name && !isOfSeveral) return 'certain';
   if (workload?.name === asked.name && isKindOf(asked, workload.kind)) return 'certain';
 
-  // A roll-up by a command before 0.8.0 has lost that mark.
+  // A roll-up before store format 9 has lost that mark.
   if (record.count > 1 && workload && hasGeneratedName(record) && (isOfSeveral || resource === 'pods')) {
     if (isOwnResource) return possibleIf(hasGeneratedName({ ...record, name: asked.name }));
     if (BETWEEN.includes(asked.kind) && mayOwn(workload, asked)) return 'possible';
@@ -74,7 +74,7 @@ export function relationOf(asked: AskedObject, record: RequestRecord): Relation 
   // The claim of a Pod names only that Pod, and the Pod of a CronJob's manual run only its Job.
   if (workload) return possibleIf(mayOwn(asked, workload));
 
-  // `exec` and the claim of a StatefulSet show no owner, and an older function recorded none.
+  // `exec` and the claim of a StatefulSet show no owner, and a record before store format 8 has none.
   const kind = BUILTIN_RESOURCES.find((row) => row.resource === resource && row.group === group)?.kind;
   return possibleIf(kind !== undefined && name !== undefined && mayOwn(asked, { kind, name: withSampleSuffix(name) }));
 }

@@ -1,6 +1,6 @@
 /**
  * The total of a complete day: a roll-up with one entry for all its hours. Each hour repeats most rows, so the total takes a
- * small part of the time to read. Older releases do not look for it.
+ * small part of the time to read.
  */
 import type { BundleStore } from '#runtime/bundle';
 import { createBatchMerger } from './merge-batches.ts';

@@ -63,7 +63,7 @@ export function impactSentences(rows: readonly ImpactRow[]): readonly string[] {
   });
 }
 
-/** Returns a summary's remark on clusters whose audits come from senders before 0.10.0. Empty if there is none. */
+/** Returns a summary's remark on clusters whose audits leave out the bindings that only audit. Empty if there is none. */
 export function omittedAuditsTexts(clusters: readonly string[]): readonly string[] {
   if (clusters.length === 0) return [];
   return [`leaves out bindings that only audit in ${someOf(clusters, 'clusters')}, whose sender is older`];

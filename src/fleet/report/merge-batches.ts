@@ -122,7 +122,7 @@ function isRunOfCronJob(violation: Violation): boolean {
   return violation.resource === 'jobs.batch' && hasGeneratedName(violation);
 }
 
-/** A function of 0.8.0 counts the Jobs of a CronJob together. Its record of one request is still about one Job. */
+/** A record can count the Jobs of a CronJob together. With only one request, it is still about one Job. */
 function withOwnJobName(violation: Violation): Violation {
   const { byWorkload: _, ...single } = violation;
   return violation.count === 1 && isRunOfCronJob(violation) ? single : violation;

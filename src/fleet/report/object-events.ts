@@ -13,7 +13,7 @@ export interface ObjectEvent extends Omit<RequestRecord, 'time' | 'last'> {
   readonly cluster: string;
   /** `failed` is an error of the policy. */
   readonly result: 'denied' | 'failed' | 'undecided' | 'warned' | 'audited' | 'patched' | 'excepted';
-  /** Set if `failed` or `undecided` has denied the request. Functions before 0.8.0 do not tell. */
+  /** Set if `failed` or `undecided` has denied the request. Records before store format 9 do not tell. */
   readonly deniedByError?: true;
   /** The records fit the object only by a name, so they may be those of another. */
   readonly uncertain?: true;
@@ -64,7 +64,7 @@ function byWorkload(violations: readonly Violation[]): readonly Violation[] {
 }
 
 function ofViolation(cluster: string, { time, last = time, action, byWorkload: _, ...rest }: Violation): ObjectEvent {
-  // In the record of an older function a message can imitate the note of an exception, so it does not count in a denial.
+  // In a stored record, a message can imitate the note of an exception, so it does not count in a denial.
   const exceptions = action === 'Warn' || action === 'Audit' ? notedExceptions(rest.message) : [];
   const head = { time: last, firstTime: time, cluster };
   return exceptions.length > 0

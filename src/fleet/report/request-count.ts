@@ -13,7 +13,7 @@ export interface RequestCount {
   readonly countsViolations?: true;
 }
 
-/** A function before 0.16.0 read its clock for each record, so the times of one request can differ a little. */
+/** The stored records of one request can have times that differ by this much. */
 const REVIEW_MS = 100;
 
 export function countRequests(violations: readonly Recorded[]): RequestCount {

@@ -38,7 +38,7 @@ const ROLLUP = v.strictObject({
 
 const MAX_BYTES = 64 * 1024 * 1024;
 const EMPTY: Rollup = { hours: new Map(), isComplete: false };
-/** The folder beside the hours. Older releases do not look into it. */
+/** The folder beside the hours. */
 export const ROLLUPS = 'rollups';
 
 /** `day` is `2026-12-17`. */

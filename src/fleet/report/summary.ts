@@ -130,7 +130,7 @@ function covering(exceptions: readonly CompiledException[], violation: Violation
   const [resource = ''] = violation.resource.split(/[./]/);
   const noted = notedExceptions(message);
   const named = { policy, check, namespace, resource, name };
-  // In the record of an older function a note can be forged, so it counts only for the objects, which a record may not name.
+  // In a stored record, a note can be forged, so it counts only for the objects, which a record may not name.
   const found = exceptions.find(({ objects, ...one }) =>
     noted.includes(one.name)
       ? exemptsByName(one, named)

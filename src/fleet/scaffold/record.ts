@@ -41,7 +41,7 @@ const RECORD = v.object({
 });
 export type TemplateRecord = Omit<v.InferOutput<typeof RECORD>, 'format'>;
 
-/** Reads the record of the project's templates. `undefined` for a project from before 0.6.0. Throws `InputError`. */
+/** Reads the record of the project's templates. `undefined` if the project has none. Throws `InputError`. */
 export async function readTemplateRecord(folder: string): Promise<TemplateRecord | undefined> {
   const path = join(folder, RECORD_FILE);
   const text = await readTextIfPresent(path);

@@ -28,9 +28,9 @@ export interface CentralChart {
   /** The Secret with its variables. Empty if it needs none. */
   readonly envSecret: string;
   readonly port: string;
-  /** The name that Prometheus verifies in its certificate. Up to 0.7.0, `init` left it empty. */
+  /** The name that Prometheus verifies in its certificate. It can be empty in an existing project. */
   readonly serverName: string;
-  /** Its load balancer has the annotations with which all clusters reach it. Up to 0.6.0, `init` did not write them. */
+  /** Its load balancer has the annotations with which all clusters reach it. An existing project can lack them. */
   readonly hasFullReach: boolean;
 }
 

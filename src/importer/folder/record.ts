@@ -46,7 +46,7 @@ interface Header {
 
 export interface ImportRecord extends Header {
   readonly sources: readonly ImportSource[];
-  /** Whether the folder has the file. One of 0.10.0 does not: its sources have the saved originals, and no settings. */
+  /** Whether the folder has the file. Without it, its sources have the saved originals, and no settings. */
   readonly isWhole: boolean;
 }
 

@@ -22,7 +22,7 @@ export interface ProbeReport {
   readonly format?: number;
   /** Its policies have attestors. Only for a probe with `PROBE_FORMAT`, and absent before format 10. */
   readonly attestors?: true;
-  /** The public keys that it trusts, separated by commas. Only for a probe with `PROBE_FORMAT`, and absent up to 0.13.0. */
+  /** The public keys that it trusts, separated by commas. Only for a probe with `PROBE_FORMAT`. */
   readonly keys?: string;
 }
 

@@ -29,7 +29,7 @@ export function renamed<Record extends Quoted>(record: Record, name: string): Re
   return { ...record, name, message: record.message.replaceAll(record.name ?? name, () => name) };
 }
 
-/** Equal for the records that count together. Those of older functions each stay under their own name. */
+/** Equal for the records that count together. Those without `byWorkload` each stay under their own name. */
 export function withoutGeneratedName<Record extends Quoted>(record: Record): Record {
   return record.byWorkload ? renamed(record, '*') : record;
 }

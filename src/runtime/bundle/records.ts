@@ -28,15 +28,15 @@ export interface RequestRecord {
 
 export interface Violation extends RequestRecord {
   readonly binding?: string;
-  /** The check's name, as in `Decision`. Older functions do not write it. */
+  /** The check's name, as in `Decision`. A stored record can lack it. */
   readonly check?: string;
   readonly action: 'Deny' | 'Warn' | 'Audit' | 'Error' | 'Undecided';
   readonly message: string;
-  /** Set if `Error` or `Undecided` has denied the request. Of format 9, and older readers ignore it. */
+  /** Set if `Error` or `Undecided` has denied the request. From store format 9 on. */
   readonly deniedByError?: true;
   /**
-   * Set if it counts all objects whose names the workload has generated, and `name` is one of them. Of format 9, and
-   * older readers ignore it.
+   * Set if it counts all objects whose names the workload has generated, and `name` is one of them. From store
+   * format 9 on.
    */
   readonly byWorkload?: true;
 }

@@ -3,7 +3,7 @@
  * sums of a batch, then one line for each violation. Nothing is decided by it, so it has no signature, and whoever reads it must expect
  * anything in it.
  *
- * Store format 8 adds fields that older readers ignore. Patches are in the first line, because those readers refuse an unknown action.
+ * Patches are in the first line, because readers of store format 11 refuse an unknown action in the others.
  */
 import { isList, isObject, type JsonObject, objectAt, objectsAt, own, parseJson } from '#engine/values';
 import { BundleError } from './errors.ts';
@@ -30,7 +30,7 @@ export interface ViolationBatch {
   /**
    * How often a frozen instance reached its limit of writes, and kept the violations of the next 20 seconds in memory.
    * The mark of a crowded hour, in which counts wait in memory, adds 1 too.
-   * Never 0. It is of store format 7, and older readers ignore it.
+   * Never 0. From store format 7 on.
    */
   readonly throttled?: number;
   /** The recorded patches, since format 8. A function leaves it out when it is empty. */

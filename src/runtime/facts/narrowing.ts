@@ -8,8 +8,7 @@
  * | `namespaceFields`, `paramFields` (format 8) | of the `VOLATILE_FIELDS`, only these |
  * | a looked-up resource, like `v1/pods` | the objects that match one of these selectors, like `exec=false,tier=db` |
  *
- * Older releases refuse a scope with an unknown field. So snapshots and the documents of clusters store it apart, where
- * those ignore it. An older sender then sends everything, which is never wrong.
+ * A snapshot stores it among its `params`, apart from its scope, because readers of store format 11 look for it there.
  *
  * The scope says which objects policies can read (`scope.ts`). For example, the narrowing `{"namespaces": ["team"]}`
  * then keeps only the annotation `team` of each namespace. Writers of snapshots apply it, in `snapshots/lists.ts`.

@@ -2,7 +2,7 @@
  * Lists in a snapshot that say which kinds of params and which namespaces a cluster has, of those that its policies
  * name. They tell "does not exist" from "was not read". They came with store format 7.
  *
- * Each list is stored among the snapshot's `params`, under one of the made-up kinds below, because older functions
+ * Each list is stored among the snapshot's `params`, under one of the made-up kinds below, because readers
  * ignore an unknown kind but refuse an unknown section.
  */
 import { type Fact, paramKindError } from '#engine/policy';

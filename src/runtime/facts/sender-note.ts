@@ -3,7 +3,7 @@
  * old or incomplete. The sender is the Pod that copies a cluster's facts into the store, and a source is one list of
  * those facts (`sources.ts`). The note came with store format 6.
  *
- * It is stored among the `params`, because older functions refuse a whole snapshot that has an unknown section. They
+ * It is stored among the `params`, because readers refuse a whole snapshot that has an unknown section. They
  * ignore it there, so a sender and its function can be upgraded in any order. For the same reason, these schemas ignore
  * unknown fields.
  *

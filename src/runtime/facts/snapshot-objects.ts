@@ -35,7 +35,7 @@ interface Sections {
 
 /**
  * The key in `params` under which a sender names the resources that it left out for their size. It is not a section of
- * its own, because older functions refuse a whole snapshot that has an unknown section.
+ * its own, because readers refuse a whole snapshot that has an unknown section.
  */
 export const OVERSIZED = 'postern.dev/v1/OversizedLookup';
 

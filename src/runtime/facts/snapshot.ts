@@ -14,8 +14,7 @@
  *
  * - Version 2 adds the `scope` that was read, `created` with the time of each namespace, and the sealed `secrets`.
  * - Version 3 adds `objects`, for look-ups.
- * - Version 8 has the same sections. Its sender's note names `sources` that are old or incomplete, which older readers
- *   would overlook.
+ * - Version 8 has the same sections. Its sender's note names `sources` that are old or incomplete.
  *
  * `snapshots/document.ts` writes these documents. Released functions refuse an unknown version or member, so a writer
  * may use a new one only after its readers have said that they know it (`snapshots/writer.ts`).

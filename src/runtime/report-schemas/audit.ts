@@ -61,7 +61,7 @@ const AUDIT = v.object({
   time: SENDER_TIME,
   revision: COUNT,
   view: VIEW,
-  /** The setting `auditExcludes` that was applied to the findings. Older commands ignore it. */
+  /** The setting `auditExcludes` that was applied to the findings. */
   excludes: v.exactOptional(EXCLUDES),
   /** As in `Scan`. */
   objects: COUNT,
@@ -81,7 +81,7 @@ const AUDIT = v.object({
     v.object({
       view: VIEW,
       changes: listOf<Change>(isChange, 'changes'),
-      /** The changes include those by bindings that only audit. Senders before 0.10.0 leave them out. */
+      /** The changes include those by bindings that only audit. An audit without this field leaves them out. */
       countsAudits: v.exactOptional(v.literal(true)),
     }),
   ),

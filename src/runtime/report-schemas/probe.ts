@@ -17,7 +17,7 @@ const METADATA = v.object({
   name: v.string(),
   labels: v.exactOptional(STRING_MAP),
   annotations: v.exactOptional(STRING_MAP),
-  /** Both are there only while postern shares the object with another applier. Older readers ignore them. */
+  /** Both are there only while postern shares the object with another applier. */
   resourceVersion: v.exactOptional(v.string()),
   managedFields: v.exactOptional(v.array(v.object({ manager: v.string(), operation: v.string() }))),
 });
@@ -74,7 +74,7 @@ const ANSWER = v.object({
   reserve: v.exactOptional(COUNT),
   /** Format 8: the newest store format that it reads. */
   format: v.exactOptional(v.number()),
-  /** The public keys that it trusts, separated by commas. Absent up to 0.13.0. */
+  /** The public keys that it trusts, separated by commas. Absent before store format 11. */
   keys: v.exactOptional(v.string()),
 });
 
@@ -104,7 +104,7 @@ const FOREIGN_POLICY = v.object({
   hasWildcard: v.boolean(),
   /** The digest of its validations, by which a renamed copy is found. */
   validations: v.exactOptional(v.string()),
-  /** A sender of 0.8.0 does not write them, and older readers ignore them. */
+  /** A stored report can lack them. */
   terms: v.exactOptional(POLICY_TERMS),
 });
 export type ForeignPolicy = Read<typeof FOREIGN_POLICY>;
@@ -154,12 +154,12 @@ const PROOF = v.object({
   preflight: v.exactOptional(v.object({ address: v.string(), failure: v.exactOptional(v.string()) })),
   /** The webhook configurations and native policies of postern. Each token in a URL is replaced by its digest. */
   objects: v.array(OBJECT),
-  /** Format 8. Older readers ignore it. */
+  /** From store format 8 on. */
   foreign: v.exactOptional(FOREIGN_POLICIES),
-  /** Format 9. Older readers ignore both. The LimitRanges are there only if a sidecar can meet them, and the sender may list them. */
+  /** Both from store format 9 on. The LimitRanges are there only if a sidecar can meet them, and the sender may list them. */
   neighbours: v.exactOptional(v.array(NEIGHBOUR)),
   limitRanges: v.exactOptional(STRINGS),
-  /** Format 10. Older readers ignore it. */
+  /** From store format 10 on. */
   registries: v.exactOptional(REGISTRIES),
 });
 export type Proof = Omit<Read<typeof PROOF>, 'objects'> & { readonly objects: readonly JsonObject[] };
@@ -170,7 +170,7 @@ const SENDER_STATUS = v.object({
   format: v.number(),
   /** The public key that it signs with. */
   key: v.exactOptional(v.string()),
-  /** The project's public keys that it trusts. Absent up to 0.13.0, whose readers ignore it. */
+  /** The project's public keys that it trusts. Absent before store format 11. */
   trusted: v.exactOptional(STRINGS),
   /** Format 6: the uid of `kube-system` in the cluster where the sender runs. */
   uid: v.exactOptional(UID),

@@ -28,7 +28,7 @@ interface R2ObjectLike {
   readonly size: number;
   arrayBuffer?(): Promise<ArrayBuffer>;
   readonly body?: ByteStream | undefined;
-  /** The store Worker has this in place of `body`, from 0.14.0 on. */
+  /** The store Worker has this in place of `body`. */
   openBody?(): Promise<ByteStream | undefined>;
 }
 

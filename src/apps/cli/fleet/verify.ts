@@ -15,7 +15,7 @@ export const verify: Verb = defineVerb({
   ].join(' '),
   flags: {
     project: PROJECT_FLAG,
-    sign: { help: 'first sign the documents that have no signature: once, for a store of the first release' },
+    sign: { help: 'first sign the documents that have no signature: once, for an unsigned store' },
   },
   examples: [['postern verify', 'after a change of keys, or when somebody had access to the bucket']],
   async run(args, io): Promise<ExitCode> {

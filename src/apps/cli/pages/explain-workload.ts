@@ -115,7 +115,7 @@ function fromAudit(
     .filter(({ policy, check }) =>
       compiled.validating.some((one) => one.name === policy && (check !== '' || one.validations.length === 1)),
     )
-    // The audit of an older sender has these as denials.
+    // A stored audit can have these as denials.
     .filter(({ policy, check }) => !dependsOnWriter(compiled, { policy, ...(check && { check }) }))
     .map(({ kind, namespace, name, policy, check }) => ({ kind, namespace, name, policy, ...(check && { check }) }));
   return draftsOfViolators(violators, options);

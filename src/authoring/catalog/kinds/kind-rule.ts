@@ -78,7 +78,7 @@ export function withKindRule(name: string, text: string, kind: string): string {
   return verifyEdit(POLICY, edited, expected, 'its rules and match conditions');
 }
 
-/** Lists the added kinds whose match condition still judges each update, as 0.15.0 wrote it. */
+/** Lists the added kinds whose match condition still judges each update. */
 export function listOutdatedKinds(name: string, text: string): readonly string[] {
   return readPolicyKinds(name, text).kinds.filter((kind) => withCurrentCondition(text, kind) !== text);
 }

@@ -115,7 +115,7 @@ function wasStored({ action, operation, resource }: Violation): boolean {
 }
 
 /**
- * Finds a violation's check by its message, for the records of older functions, which do not name the check. Returns
+ * Finds a violation's check by its message, for a record that does not name the check. Returns
  * `undefined` unless the policy has several validations, and exactly one has that message.
  */
 function checkByMessage({ validations }: CompiledValidatingPolicy, message: string): string | undefined {

@@ -20,7 +20,7 @@ export interface ImportedException {
   readonly marker: string;
   /** The CEL of its match condition or variable. */
   readonly source: string;
-  /** What it exempts, as phrases that must all hold. Imports up to 0.10.0 did not write that. */
+  /** What it exempts, as phrases that must all hold. Absent if the exception has no comment. */
   readonly scope: readonly string[] | undefined;
 }
 
@@ -91,7 +91,7 @@ const IMPORTED_CONDITION = /^(?:user-not-excluded|not-excluded|not-filtered|fail
 const IMPORTED_READER = /^(?:applies|allowed(?:Images|Values)OfExceptions|passes[A-Z]\w*)$/;
 
 /**
- * Whether an import up to 0.10.0 wrote an exception, which has no comment. Its policy then has Kyverno's exemptions, or
+ * Whether a condition without a comment is an imported exception. Its policy then has Kyverno's exemptions, or
  * matches all versions as the import of a ClusterPolicy does.
  */
 function isOfEarlierImport({ form, marker }: ImportedException, policy: CompiledPolicy): boolean {

@@ -81,7 +81,7 @@ export function coversOnlyPodLevelLists(scope: Scope, validating: readonly Compi
 
 /**
  * Lists the checks of an exception with `allow` and without `checks`: those that read its lists. They are written into
- * the bundle, because postern 0.5.0 takes missing `checks` for all checks, and would exempt the Pod from unrelated ones.
+ * the bundle, so that the exception does not exempt the Pod from unrelated checks.
  */
 export function impliedChecks(
   scope: Scope,

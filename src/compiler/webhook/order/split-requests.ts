@@ -9,7 +9,7 @@
  *                       ifneeded           c        IfNeeded
  *
  * In a name, `<env>` is the selector's digest. `checked-` tells the function that the API server has matched that
- * selector, and `not-` that it must leave out the bindings which have it. Older functions know these words too.
+ * selector, and `not-` that it must leave out the bindings which have it.
  *
  * The last webhook exists because the API server reinvokes a whole webhook, and `a` must not run again.
  *

@@ -145,7 +145,7 @@ export function keepingNote(message: string, shorten: (text: string) => string):
   return shorten(message.slice(0, start)) + message.slice(start);
 }
 
-/** In the record of an older function, a message can imitate any number of notes. */
+/** In a stored record, a message can imitate any number of notes. */
 const MAX_NOTES = 8;
 
 function notesOf(message: string): { readonly start: number; readonly names: readonly string[] } {

@@ -17,7 +17,7 @@ export interface WorkloadChange extends StoredWorkload {
   readonly effect: ChangeEffect;
   /** `<policy>: <message>`, or the paths that are patched otherwise. */
   readonly reasons: readonly string[];
-  /** Set if it violates a binding that only audits. `effect` is then `warns`, which older commands can read. */
+  /** Set if it violates a binding that only audits. `effect` is then `warns`, because readers of format 11 refuse a new value. */
   readonly onlyAudits?: true;
 }
 

@@ -25,7 +25,7 @@ export interface WorkloadObjection {
   readonly message: string;
   /**
    * The check's result depends on who writes the object, which an audit does not know. `result` is then `undecided`,
-   * which older commands can read.
+   * because readers of format 11 refuse a new value.
    */
   readonly dependsOnWriter?: true;
 }
@@ -41,7 +41,7 @@ export interface AuditGap {
    */
   readonly what: string;
   readonly reason: string;
-  /** Set if only the shadow needs what is missing. Older commands count it against the whole audit. */
+  /** Set if only the shadow needs what is missing. */
   readonly isOfShadow?: true;
 }
 

@@ -11,7 +11,7 @@ import { objectionsOf, type WorkloadObjection } from './findings.ts';
  * patch, and is neither denied nor warned.
  *
  * Only this text marks such a finding in a stored audit, and `apps/cli/pages/explain-workload.ts` tests for it. With
- * other words, it would miss those of older senders.
+ * other words, it would miss those that are stored already.
  */
 export const NEVER_PATCHED = 'it complies only through a patch that it never got, so recreate it: ';
 

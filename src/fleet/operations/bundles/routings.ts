@@ -156,7 +156,7 @@ function encode(routing: FleetRouting): Uint8Array<ArrayBuffer> {
 /** Returns the oldest store format that can hold a routing. */
 function formatOf({ facts, entries, prefilter }: FleetRouting): number {
   if (entries.some(({ name }) => hasRange(name))) return FIRST_FORMAT.nameRanges;
-  // An older command would ignore the narrowing, and publish policies that read what the snapshot lacks.
+  // The number is a part of the routing's digest, so a change of it gives the cluster new webhooks.
   if (facts.narrowing) return FIRST_FORMAT.narrowing;
   if (entries.some(({ parts }) => parts)) return FIRST_FORMAT.entryParts;
   return prefilter ? FIRST_FORMAT.prefilters : 1;

@@ -32,7 +32,7 @@ export async function loosen(fleet: Fleet, plan: Plan, { deniedBy }: ProbeCause)
   const opened = failingOpen(plan.connection, generatedIn(plan.present.installed, plan.before), plan.present.routing);
   await client.apply(opened);
 
-  // A native copy that an older postern made can deny the probe, which would then never pass.
+  // A native copy that does not spare the probe can deny it, and the probe would then never pass.
   const isInTheWay = native.apply.some((object) => referenceOf(object).name === deniedBy);
   const apply = isInTheWay || plan.published.channel.restored ? native.apply : [];
   const prune = unneededNative(plan, native.prune);

@@ -1,7 +1,7 @@
 /**
  * Applies and deletes native copies in a safe order. A native binding denies everything while the API server does not
  * see its param. So param watches, which make the API server watch a kind of param, are applied well before the
- * bindings. And the params that an older postern has applied are deleted well after them.
+ * bindings. And the params that the connection record lists are deleted well after them.
  */
 import { type ClusterClient, type ObjectReference, referenceOf } from '#cluster-client';
 import { isParamWatch } from '#compiler/native';

@@ -72,8 +72,8 @@ const RECORD = v.object({
   applied: v.exactOptional(v.string()),
   /**
    * Whether its webhooks may be written by hand: they were seen, or `connect` was asked for their URLs. Only messages
-   * depend on it, and they must be right for generated webhooks too. Absent for a cluster that an earlier release or a
-   * sync has connected.
+   * depend on it, and they must be right for generated webhooks too. Absent if nothing is known of that,
+   * as after a sync.
    */
   handWritten: v.exactOptional(v.boolean()),
   /** What its newest routing was made from, if that has a prefilter (`Archive.makeRouting`). */

@@ -1,7 +1,7 @@
 /**
  * Remembers which bundles a channel got as files, so that no advice replaces one with the project's sources. That is a
  * note for each channel and digest, so it still holds after a rollback. It cannot be a field of the channel, because
- * older functions refuse a field that they do not know.
+ * a new field there needs a new store format.
  */
 import * as v from 'valibot';
 import type { BundleStore } from '#runtime/bundle';

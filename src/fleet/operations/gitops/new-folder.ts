@@ -37,7 +37,7 @@ export function newFolderWarnings(
   if (differsFromOut(earlier)) return warning(`: the last sync wrote to \`${earlier}\``, fixToUse(earlier));
   if (differsFromOut(project.out)) return warning(`: postern.yaml has \`${project.out}\``, fixToUse(project.out));
 
-  // `connect` and older commands do not record a folder.
+  // `connect` records no folder, and neither does a document before store format 4.
   if (earlier === undefined && before?.routings?.at(-1)?.exportedAt)
     return warning(': earlier manifests went to another place', 'check that Flux or Argo CD applies this folder');
   return [];

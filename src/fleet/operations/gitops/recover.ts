@@ -18,7 +18,7 @@ import { tokenDigest } from '../tokens.ts';
 import type { Exported } from './folder.ts';
 
 /**
- * What `chartAnnotations` writes. Charts of older releases are in users' repositories, so a new field must be optional.
+ * What `chartAnnotations` writes. Such charts stay in users' repositories, so a new field must be optional.
  * Helm allows only strings as annotations.
  */
 const CHART = v.object({
@@ -87,7 +87,7 @@ export async function recoverExport(
     };
   }
 
-  // The files are of an older postern, and lack the annotations. Look for the token in the cluster and the secrets.
+  // The files lack the annotations. Look for the token in the cluster and the secrets.
   const installed = await installedIn(fleet.cluster(settings.context ?? name), name).catch(() => undefined);
   const tokens = [...(installed?.tokens ?? []), stringAt(secrets[0], 'stringData', 'POSTERN_TOKEN')].filter(Boolean);
   if (tokens.length === 0 && !rotates)

@@ -48,8 +48,8 @@ export async function isExportSuspended(disk: Disk, folder: string): Promise<boo
 
 /**
  * The patch that makes Flux skip all objects but the webhook configurations, which alone lack the annotation `DIGEST_ANNOTATION`.
- * Flux applies nothing if its dry run of one object is refused. Webhooks up to 0.9.0, and those of Kubernetes before
- * 1.29, can refuse the sender's roles. A skipped object stays in Flux's inventory, and so is not pruned.
+ * Flux applies nothing if its dry run of one object is refused. Webhooks that do not skip postern's own objects, as
+ * before Kubernetes 1.29, can refuse the sender's roles. A skipped object stays in Flux's inventory, and so is not pruned.
  *
  * It is in the kustomization and not in the manifests, because Argo CD would send each changed object to the cluster.
  */

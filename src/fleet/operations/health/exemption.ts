@@ -19,7 +19,7 @@ export interface Exemption {
   readonly expires?: string;
 }
 
-/** Imports of 0.9.0 and earlier joined all match conditions after the 63rd under this name, exceptions among them. */
+/** An imported policy can have all match conditions after the 63rd joined under this name, exceptions among them. */
 const SURPLUS = 'others';
 
 /** Returns the exemptions in a cluster's view. Those from policies without a binding there have no effect, and are left out. */

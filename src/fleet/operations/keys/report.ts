@@ -44,7 +44,7 @@ export async function keyUses(
 
   return keys.map((key) => {
     const paths = documents.filter(({ signers }) => signers.includes(key)).map(({ path }) => path);
-    // A reserve of an earlier release does not say which keys it needs, so it counts as needing all.
+    // A reserve without `keys` counts as needing all of them.
     const isInReserve = reserve && (reserve.keys?.includes(key) ?? true);
     return {
       key,

@@ -64,7 +64,7 @@ export function earlierWebhooks(
   });
 }
 
-/** The shipped mutations that write into containers. Since 0.8.0, each tests for the image `auto`. */
+/** The shipped mutations that write into containers. As shipped, each tests for the image `auto`. */
 const CONTAINER_MUTATIONS: ReadonlySet<string> = new Set([
   'default-resource-requests',
   'image-mirror',

@@ -28,8 +28,8 @@ import { describeOtherWebhooks } from './other-webhooks.ts';
  * The fields that switch a webhook off: its rule names a resource that no request has. The entry itself stays, and with
  * it the token. Any apply of the real webhooks replaces both fields.
  *
- * Nothing else records the suspension. `isSuspendedEntry` recognises it by this group and resource, also in webhooks
- * that an older release has suspended.
+ * Nothing else records the suspension. `isSuspendedEntry` recognises it by this group and resource, so they
+ * must not change.
  */
 export const SUSPENDED: Partial<Webhook> = {
   rules: [{ apiGroups: ['postern.dev'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['suspended'] }],

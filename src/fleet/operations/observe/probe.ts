@@ -2,8 +2,7 @@
  * Asks the function what it serves for a cluster: through the cluster's API server, which proves the path, or from this
  * machine.
  *
- * Failures arrive only as text, so this file matches the words of the API server and of the function, of older releases
- * too.
+ * Failures arrive only as text, so this file matches the words of the API server and of the function.
  */
 
 import { type ClusterClient, causeInKubectl, withoutTokens } from '#cluster-client';

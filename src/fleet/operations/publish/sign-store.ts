@@ -1,5 +1,5 @@
 /**
- * Signs the documents of the first release, which wrote no signatures. They are signed as they are, so the user must
+ * Signs the documents of a store that has no signatures. They are signed as they are, so the user must
  * trust what the store holds.
  */
 

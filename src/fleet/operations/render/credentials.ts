@@ -79,7 +79,7 @@ function joinedCredentials(
 
 /**
  * Chooses the credentials of a cluster whose secrets come from the signing key. `isExplicit` means that it declares
- * `credentials: []`. Its sender then writes to the bucket again, which a downgrade to an older release needs.
+ * `credentials: []`. Its sender then writes to the bucket again.
  */
 function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCredentials {
   const { request, published, observed, given, secrets } = input;

@@ -76,7 +76,7 @@ const RESERVE_NOTE = v.object({
   time: v.string(),
   /** The routings and the digests of tokens that the last reserve knows, each as `<cluster> <id>`. */
   known: v.array(v.string()),
-  /** The public keys that have signed its documents. Absent up to 0.13.0. */
+  /** The public keys that have signed its documents. A note before store format 11 lacks them. */
   keys: v.exactOptional(v.array(v.string())),
 });
 
@@ -98,7 +98,7 @@ export async function noteReserve(store: BundleStore, time: string, objects?: Re
 }
 
 /**
- * Reads when the last reserve was made, and which keys it needs. `keys` is absent for a reserve of an earlier release.
+ * Reads when the last reserve was made, and which keys it needs. `keys` is absent in a note before store format 11.
  * Resolves to `undefined` if no reserve was made. Rejects with `StoreError`.
  */
 export async function lastReserve(

@@ -144,7 +144,7 @@ function presentSettings(project: Project, name: string, cluster: Cluster): Decl
 
 /**
  * Returns the installed configurations with the metadata of the wanted ones, so that only their webhooks are compared.
- * Whoever applies a file may rename its configurations, and older releases gave them other labels.
+ * Whoever applies a file may rename its configurations, and give them other labels.
  */
 function underWantedNames(configurations: WantedState['configurations'], installed: Installed): readonly JsonObject[] {
   return configurations.flatMap(({ object }) => {

@@ -122,7 +122,7 @@ export function uninstallCluster(
 
     const inUse = observed.installed.configurations.map(configurationAsJson).map(referenceOf).toReversed();
     const webhooks = [...inUse, ...(await emptyConfigurations(client))];
-    // All that is left of the recorded native objects are the params that an older release has applied.
+    // All that is left of the recorded native objects are params.
     const { prune: params } = await changesFor(client, [], connection.record.native);
     const hasSenderKey = cluster.facts?.source === 'snapshot' || senderKeyOf(name, cluster);
     const key = hasSenderKey ? [referenceOf(senderKey(''))] : [];

@@ -19,7 +19,7 @@ async function installedText(folder: string, record: TemplateRecord | undefined,
   return (await readTextIfPresent(join(folder, name))) ?? recorded ?? '';
 }
 
-/** Reads the values of the chart that serves all clusters, if the project has it. Up to 0.5.0, no project had it. */
+/** Reads the values of the chart that serves all clusters, if the project has it. */
 export async function runningCentralChart(
   folder: string,
   record: TemplateRecord | undefined,

@@ -1,8 +1,8 @@
 /**
  * Keeps the facts of a running instance from going back in time.
  *
- * The store can go back: it is restored from a backup, or a sender of 0.7.0 that has lost its API server overwrites its
- * replacement's snapshot. And of two reads that overlap, the older one can end last.
+ * The store can go back: it is restored from a backup, or somebody puts an older snapshot back. And of two reads that
+ * overlap, the older one can end last.
  *
  * `held-states.ts` passes each result of `read-facts.ts` through this before it goes into a cluster's state.
  * `read-facts.ts` does not download a `refused` snapshot again, so a refusal is not reconsidered as time passes.
