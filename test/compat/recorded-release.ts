@@ -63,11 +63,19 @@ function callsOf(sent) {
  * `prepare` gets the copy of the fixture, and returns how to adapt recorded text to this run. With `keepsUrl`, postern.yaml keeps
  * the recorded URL, and the fixture's clock.mjs sends its calls to the port of this run. `more` declares further tests, which run after
  * the recorded writes. `afterInit` runs once the keys of this run exist. `adaptEnvironment` changes the variables of each process.
+ * `correct` edits the recorded JSON of commands, by their lines, where the changelog says that it was wrong.
  */
 export async function testRelease(
   release,
   afterWrites,
-  { prepare = async () => (same) => same, keepsUrl = false, afterInit, more, adaptEnvironment = (same) => same } = {},
+  {
+    prepare = async () => (same) => same,
+    keepsUrl = false,
+    afterInit,
+    more,
+    correct,
+    adaptEnvironment = (same) => same,
+  } = {},
 ) {
   const folder = temporaryFolder('compat');
   const at = (name) => join(folder, name);
@@ -75,6 +83,7 @@ export async function testRelease(
   fs.cpSync(new URL(`fixtures/${release}`, import.meta.url), folder, { recursive: true });
   const moved = await prepare(folder);
   const recorded = JSON.parse(moved(read('recorded.json')));
+  correct?.(recorded.json);
   const { written, reviews: requests } = JSON.parse(moved(read('reviews.json')));
   const reviews = requests.filter(({ isLater }) => !isLater).flatMap(callsOf);
   const recordedUrl = /^url: (.*)/m.exec(read('postern.yaml'))[1];

@@ -15,4 +15,11 @@ function more(release) {
   testNames(release);
 }
 
-await testRelease('0.15.0', { suspended: false, compliant: true }, { keepsUrl: true, afterInit, more });
+/** That release denied an object by guessing a param and the labels of its namespace. */
+function correct(json) {
+  const guessed = json['check manifests --cluster next -o json']['<some>'].at(-1);
+  guessed.result = 'not checked';
+  guessed.findings = ['reserved-names', 'team'].map((policy) => ({ policy, action: 'NotChecked', couldDeny: true }));
+}
+
+await testRelease('0.15.0', { suspended: false, compliant: true }, { keepsUrl: true, afterInit, more, correct });

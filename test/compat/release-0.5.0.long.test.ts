@@ -78,4 +78,10 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
   });
 }
 
-await testRelease('0.5.0', { 'host ports: listed': false, 'sysctls: listed': true }, { keepsUrl: true, more });
+/** One request has failed three checks, and that release counted it three times. */
+function correct(json) {
+  const line = 'report -o json';
+  json[line] = JSON.parse(JSON.stringify(json[line]).replaceAll('"Deny":3', '"Deny":1'));
+}
+
+await testRelease('0.5.0', { 'host ports: listed': false, 'sysctls: listed': true }, { keepsUrl: true, more, correct });

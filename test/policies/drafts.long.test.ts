@@ -9,6 +9,7 @@ import { parse } from 'yaml';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
 import { draftsOfViolators, judgeFor } from '#authoring/check';
 import { dependsOnWriter } from '#authoring/check/stored/writers.ts';
+import { assumedCluster, simulate } from '#authoring/simulate';
 import { compileExceptions } from '#compiler/compile/exceptions/exceptions.ts';
 import { manifestOf } from '#compiler/manifest';
 import { checkOf, checksOf, OTHER_CHECKS } from '#engine/policy';
@@ -114,7 +115,8 @@ it('a draft admits its violator, and nothing worse than it says', async () => {
       const objects = [...params, ...(test.namespaces ?? file.namespaces ?? [])];
       const judgeWith = (activeExceptions, isDraft = false) => {
         const compiled = { ...all, validating: [policy], activeExceptions, params: [...params, ...all.params] };
-        const judge = judgeFor({ compiled, objects, isDraft }, () => {});
+        const facts = assumedCluster(simulate(compiled, objects).snapshot);
+        const judge = judgeFor({ compiled, objects, facts, isDraft }, () => {});
         return (object) => judge({ object });
       };
       const object = completed(test.object);

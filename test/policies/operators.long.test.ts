@@ -24,7 +24,7 @@ async function denyingPolicies(policies, objects, account) {
   const results = await Promise.all(objects.map((object) => judge({ object })));
   const denials = results
     .flatMap(({ findings }) => findings)
-    .filter(({ action }) => !['Warn', 'Audit'].includes(action));
+    .filter(({ action, couldDeny }) => couldDeny || !['Warn', 'Audit', 'NotChecked'].includes(action));
   return [...new Set(denials.map(({ policy }) => policy))];
 }
 

@@ -96,6 +96,14 @@ export function reformat(folder) {
   }
 }
 
+/** Each cluster's Kyverno honours all exceptions. */
+const CONTROLLER = {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'kyverno-admission-controller', namespace: 'kyverno' },
+  spec: { template: { spec: { containers: [{ name: 'kyverno', image: 'ghcr.io/kyverno/kyverno:v1.12.0' }] } } },
+};
+
 const manifestsOf = (objects) => structuredClone(objects).flatMap((object) => manifestOf(object).documents);
 
 /** `clusters` has each cluster's objects, `labels` its labels, and `params` the project's. Tests change all in place. */
@@ -126,7 +134,7 @@ export function createMove(clusters, labels = {}, params = []) {
       selector: isOffline ? undefined : selector,
       warn,
       params: manifestsOf(params),
-      readCluster: async (_, context) => manifestsOf(clusters[context]),
+      readCluster: async (_, context) => manifestsOf([...clusters[context], CONTROLLER]),
       addLabel: async (cluster, key) => Object.assign(labels, { [cluster]: { ...labels[cluster], [key]: cluster } }),
     };
     await runFleetImport(options, { ...testIo(), now: Date.now, out: print, err: print });
@@ -141,7 +149,7 @@ export function createMove(clusters, labels = {}, params = []) {
 
   /** Resolves to what `sync` and `doctor` say of a cluster. */
   async function doctor(name) {
-    const manifests = manifestsOf(clusters[name]);
+    const manifests = manifestsOf([...clusters[name], CONTROLLER]);
     return leftToDo({
       context: name,
       engines: ['Kyverno'],
