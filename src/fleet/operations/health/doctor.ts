@@ -18,8 +18,8 @@ import { leakProblem, readClustersWithLeaked } from '../documents/leaked-cluster
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { findOriginals, type OriginalSource } from '../objects/originals.ts';
-import { olderPodsProblem } from '../pods/older-peers.ts';
 import { functionOutage } from '../observe/function-outage.ts';
+import { olderPodsProblem } from '../pods/older-peers.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { suspensionLines } from '../rollout/suspensions.ts';
 import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
