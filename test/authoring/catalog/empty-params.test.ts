@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runPostern } from '../../support/run-postern.ts';
@@ -22,4 +22,14 @@ it('add --enforce does not warn once the params list something', async () => {
   writeFileSync(join(to, 'certificate-issuers/params.yaml'), JSON.stringify(params));
 
   expect(await add(to, '--enforce')).toMatch(/^\S+ denies now\n$/);
+});
+
+it('the plan for a pull request says so too', async () => {
+  const project = temporaryFolder('empty-params-plan');
+  await runPostern(['init', project, '--out', 'out']);
+  appendFileSync(join(project, 'postern.yaml'), 'clusters: {prod: {kubernetes: "1.34"}}\n');
+  await add(join(project, 'policies'), '--deny');
+
+  const { out, err } = await runPostern(['sync', '--project', project, '--dry-run', '--deployed', '-o', 'markdown']);
+  expect(out, err).toContain('lists no issuer, so the policy admits everything');
 });

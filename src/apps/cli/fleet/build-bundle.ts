@@ -1,7 +1,7 @@
 /** What `publish` and `sync` do first. */
 
 import { compileSources, findTests, quotableIn, readManifests, withoutQuotes } from '#authoring/files';
-import { findTraps, fleetSlips } from '#authoring/lint';
+import { emptyShippedParam, findTraps, fleetSlips } from '#authoring/lint';
 import { type Io, printDiagnostics, spanToFilePosition } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
 import { isDefinition, withClasses, withDefaultHelp } from '#compiler/compile';
@@ -14,6 +14,8 @@ import type { Arguments } from '../arguments.ts';
 export interface BuiltBundle {
   readonly compiled: CompiledPolicies;
   readonly bundle: EncodedBundle;
+  /** A sentence for each shipped policy that its params switch off. Standard error has them already. */
+  readonly emptyParams: readonly string[];
 }
 
 /** Compiles and tests. Returns nothing when one of both fails, after it has said why. */
@@ -59,5 +61,6 @@ export async function buildBundle(
   // Only reports need the classes, and a bundle that has them needs a function of format 8.
   const hasReports = Object.values(project.clusters).some(({ reports }) => reports);
   const published = withDefaultHelp(hasReports ? withClasses(compiled, objects) : compiled, project.help);
-  return { compiled: published, bundle: await encodeBundle({ compiled: published, source }) };
+  const emptyParams = faults.filter(({ code }) => code === emptyShippedParam.code).map(({ message }) => message);
+  return { compiled: published, bundle: await encodeBundle({ compiled: published, source }), emptyParams };
 }

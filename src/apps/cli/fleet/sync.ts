@@ -57,7 +57,9 @@ export const sync: Verb = defineVerb({
     const say = (args.text('output') ?? 'text') === 'text' ? io.out : io.err;
     const built = await buildBundle(opened.project, args, say, io);
     if (!built) return 1;
-    const run = (fleet: Fleet): Promise<ExitCode> => syncAndReport(fleet, { ...built, selector }, args, io);
+    const { emptyParams, ...policies } = built;
+    const run = (fleet: Fleet): Promise<ExitCode> =>
+      syncAndReport(fleet, { ...policies, selector }, args, io, emptyParams);
 
     if (args.given('renew-certificate')) {
       // A cluster that was left out would not trust the new certificate.
@@ -81,7 +83,14 @@ async function refresh(fleet: Fleet, args: SyncArguments, io: Io): Promise<ExitC
   return 0;
 }
 
-async function syncAndReport(fleet: Fleet, request: SyncRequest, args: SyncArguments, io: Io): Promise<ExitCode> {
+/** `ofSources` are warnings from standard error, which a plan in Markdown or JSON repeats, because it is read alone. */
+async function syncAndReport(
+  fleet: Fleet,
+  request: SyncRequest,
+  args: SyncArguments,
+  io: Io,
+  ofSources: readonly string[] = [],
+): Promise<ExitCode> {
   const isDryRun = args.given('dry-run');
   const result = await syncFleet(fleet, {
     isDryRun,
@@ -105,7 +114,8 @@ async function syncAndReport(fleet: Fleet, request: SyncRequest, args: SyncArgum
   const format = args.text('output') ?? 'text';
   const planned = isDryRun ? request.compiled : undefined;
   const { report, cutOver } = await withMoveWarnings(result, fleet, { planned, isText: format === 'text' }, io);
-  io.out(syncReport(report, format, isDryRun, io, impact) + cutOver);
+  const warnings = format === 'text' ? report.warnings : [...report.warnings, ...ofSources];
+  io.out(syncReport({ ...report, warnings }, format, isDryRun, io, impact) + cutOver);
 
   if (result.withheld !== undefined || result.clusters.some(({ failure }) => failure !== undefined)) return 1;
   return impact?.complete === false ? 3 : 0;
