@@ -130,6 +130,11 @@ describe.skipIf(!browserPath)('the site', () => {
       ['cert-manager', 'certificate-issuers'],
       ['External Secrets', 'external-secret-keys'],
       ['Flux', 'flux-service-accounts'],
+      ['air-gapped', 'A mirror'],
+      ['cost', 'Cost'],
+      ['timeout', 'A function that hangs'],
+      ['dry run', 'dry run and sync'],
+      ['duration', 'A maximum duration'],
       ['Karpenter', 'A resource of an add-on'],
       ['signing key lost', 'The signing key is lost'],
     ]) {

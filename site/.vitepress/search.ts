@@ -4,6 +4,7 @@ import type { MarkdownEnv, MarkdownRenderer } from 'vitepress';
 /** What users call the topic of a heading. The search shows it beside the heading, and ranks it as a title. */
 const ALIASES = {
   'A cluster that cannot call out': 'private cluster',
+  'A function that hangs': 'timeout',
   'A mirror': 'air-gapped',
   'A policy blocks production': 'disable a policy',
   'Accounts and regions': 'multi-region, multi-account',

@@ -160,7 +160,7 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     const { sync } = await team.merge(undefined, { labels: ['allow-any-loss'] });
     expect(sync).toContain('so its folder stays');
     await team.workflow('schedule', 'master', { doctor: 'success' });
-    await team.dispatch((await manual('Remove a cluster'))[0]);
+    await team.dispatch((await manual('From the project', 'docs/operate/teardown.md'))[0]);
     expect(await world.github.git('ls-tree --name-only postern-manifests:postern-clusters')).toBe('prod');
     await team.expectHealthy();
   });
@@ -186,7 +186,7 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
 
   it('an upgrade replaces the workflow and the sender, and keeps the key that CI has', async () => {
     const image = await world.installRelease(2);
-    await team.run((await manual('Upgrade'))[0]);
+    await team.run((await manual('With the generated workflow', 'docs/operate/upgrade.md'))[0]);
     await team.run(`grep -q job.sh ${WORKFLOW}`);
     await team.mergeWithoutPlan();
     await team.expectHealthy();
