@@ -3,13 +3,13 @@ import { HIDDEN, loadVerbs, TASKS } from '#apps/cli/commands.ts';
 import { EXIT_CODES, formatVerbHelp } from '#apps/cli/help.ts';
 import { PROJECT_FLAG } from '#apps/cli/project-flag.ts';
 import type { ListedVerb } from '#apps/cli/verb.ts';
-import { KNOWN_VERSIONS } from '#engine/kubernetes';
+import { SUPPORTED_VERSIONS } from '#engine/kubernetes';
 
 /** The rows of `--help` and `--project` with their wrapped lines. The page explains both once, at its top. */
 const COMMON_FLAGS = /^ {2}(?:-h, --help|-C, --project) .*\n(?: {7,}.*\n)*/gm;
 
-/** The list of Kubernetes versions at the end of a flag's help. The page gives their range once. */
-const VERSION_LISTS = /\s+\((?:1\.\d+,\s+)+1\.\d+\)/g;
+/** The list of all supported Kubernetes versions at the end of a flag's help. The page gives their range once. */
+const VERSION_LISTS = new RegExp(`\\s+\\(${SUPPORTED_VERSIONS.join(',\\s+')}\\)`, 'g');
 
 export async function cliPage(): Promise<string> {
   const [listed, hidden] = [await loadVerbs(TASKS), await loadVerbs(HIDDEN)];
@@ -25,7 +25,7 @@ export async function cliPage(): Promise<string> {
     '',
     `Each command has \`-h, --help\`. All except ${withoutProject.join(', ')} have \`-C, --project <folder>\`: ${PROJECT_FLAG.help}.`,
     '',
-    `A version of Kubernetes, as for \`--kubernetes\`, is one from ${KNOWN_VERSIONS[0]} to ${KNOWN_VERSIONS.at(-1)}.`,
+    `\`--kubernetes\` takes a version from ${SUPPORTED_VERSIONS[0]} to ${SUPPORTED_VERSIONS.at(-1)}.`,
     '',
     ...tableOf(listed),
     'Only `postern help --all` lists the others. Daily work needs none of them.',
