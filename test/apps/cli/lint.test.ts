@@ -139,10 +139,20 @@ describe('--fix changes', () => {
   });
 });
 
-it('there is nothing to report about the policies of postern', async () => {
-  const { code, out, err } = await runPostern(['lint', 'policies']);
+it('the policies of postern get a warning only for the params that a user must fill in', async () => {
+  const { code, err } = await runPostern(['lint', 'policies']);
+  const warned = [...err.matchAll(/^policies\/([\w-]+)\/params\.yaml:\d+:\d+: warning\[empty-param\]/gm)];
+
   expect(code).toBe(0);
-  expect([err, out]).toEqual(['', expect.stringMatching(/^\d+ objects in \d+ files: nothing to report\n$/)]);
+  expect(warned.map(([, policy]) => policy)).toEqual([
+    'certificate-issuers',
+    'external-secret-keys',
+    'image-mirror',
+    'ingress-classes',
+    'ingress-hosts',
+    'pull-secrets',
+  ]);
+  expect(err).toMatch(/\n0 errors, 6 warnings\n$/);
 });
 
 it('an annotation of GitHub Actions has the place, the code and the help', async () => {
