@@ -67,7 +67,9 @@ it.each([
   const err = expect.stringContaining(warning);
 
   expect(await runPostern(['check', '-', '-f', folder], { stdin: listOf(VIOLATOR) })).toMatchObject({
-    code: isUndecided ? 3 : 0,
+    code: 3,
+    // The cluster can have more labels than a readable manifest.
+    out: expect.stringContaining(isUndecided ? '1 object: 1 undecided' : '1 object: 1 not checked'),
     err,
   });
   expect(await runPostern(['test', folder])).toMatchObject({ code: isUndecided ? 1 : 0, err });
@@ -101,31 +103,51 @@ it.each([
   JOINED,
   PASTED,
   `${JOINED}---\n${mapText('alerts')}data: {text: '{{ .Value }}'}\n`,
-  `${mapText('a')}---\n${SHOP}  annotations: {\n---\n${mapText('b')}`.replaceAll('\n', '\r\n'),
-  `\`\`\`yaml\n${SHOP}\`\`\`\n`,
   SHOP.replace('kind', 'Kind'),
   SHOP.replace('apiVersion: v1\n', ''),
-  listOf(namespace('shop')).slice(0, -1),
 ])('a request is undecided if the parser loses its Namespace from %j', async (text) => {
   const folder = folderWith({ 'policy.json': listOf(IN_PROD), 'shop.yaml': text });
   const stdin = listOf(VIOLATOR, object('ConfigMap', 'bad', 'b'));
 
   expect(await runPostern(['check', '-', '-f', folder], { stdin })).toMatchObject({
     code: 3,
-    out: expect.stringContaining('1 allowed'),
+    out: expect.stringContaining('1 undecided, 1 not checked'),
     err: expect.stringMatching(/shop\.yaml:\d+:\d+: warning/),
   });
 });
 
 it.each([
-  ['has a readable manifest too', `${SHOP.replace('prod', 'dev')}---\n${JOINED}`],
-  ['only has the name of a lost ConfigMap', SHOP.replace('shop', 'other') + mapText('shop') + mapText('a')],
-  ['is only referred to', `${mapText('a')}  ownerReferences: [{kind: Namespace, name: shop}\n`],
-  ['is only in a file of tests', JSON.stringify({ tests: [{ namespaces: [namespace('shop')] }] })],
-])('a Namespace that %s is not lost', async (_, text) => {
-  const folder = folderWith({ 'policy.json': listOf(IN_PROD), 'other.yaml': text });
+  `${mapText('a')}---\n${SHOP}  annotations: {\n---\n${mapText('b')}`.replaceAll('\n', '\r\n'),
+  `\`\`\`yaml\n${SHOP}\`\`\`\n`,
+  listOf(namespace('shop')).slice(0, -1),
+  `${mapText('a')}  ownerReferences: [{kind: Namespace, name: shop}\n`,
+])('the file %j among the policies is an error, because it cannot be parsed', async (text) => {
+  const folder = folderWith({ 'policy.json': listOf(IN_PROD), 'shop.yaml': text });
 
-  expect((await runPostern(['check', '-', '-f', folder], { stdin: listOf(VIOLATOR) })).code).toBe(0);
+  expect(await runPostern(['check', '-', '-f', folder], { stdin: listOf(VIOLATOR) })).toMatchObject({
+    code: 2,
+    err: expect.stringMatching(/shop\.yaml:\d+:\d+: error/),
+  });
+});
+
+it.each([
+  ['has a readable manifest too', `${SHOP.replace('prod', 'dev')}---\n${JOINED}`, 'allowed'],
+  [
+    'only has the name of a lost ConfigMap',
+    SHOP.replace('shop', 'other') + mapText('shop') + mapText('a'),
+    'not checked',
+  ],
+  [
+    'is only referred to',
+    `${mapText('a')}  ownerReferences: [{kind: Namespace, name: shop}]\n${mapText('b')}`,
+    'not checked',
+  ],
+  ['is only in a file of tests', JSON.stringify({ tests: [{ namespaces: [namespace('shop')] }] }), 'not checked'],
+])('a Namespace that %s is not lost', async (_, text, result) => {
+  const folder = folderWith({ 'policy.json': listOf(IN_PROD), 'other.yaml': text });
+  const { out } = await runPostern(['check', '-', '-f', folder], { stdin: listOf(VIOLATOR) });
+
+  expect(out).toContain(`1 object: 1 ${result}`);
 });
 
 it.each([
