@@ -42,7 +42,7 @@ const HARDENED = {
 
 it('with all shipped mutations, a function that hangs refuses a plain Pod, and only delays a hardened one', () => {
   const judge = judgeOfAll(SHIPPED_NAMES.filter((name) => !VALIDATING.includes(name)));
-  const facts = { ...NO_FACTS, namespaces: new Map([['shop', namespace('shop')]]) };
+  const facts = { ...NO_FACTS, namespaces: new Map([['shop', { kind: 'found', value: namespace('shop') }]]) };
   const callsFor = (spec) => {
     const object = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', namespace: 'shop' }, spec };
     const request = buildRequest({ object }, clusterKindsFor({}));
@@ -50,7 +50,6 @@ it('with all shipped mutations, a function that hangs refuses a plain Pod, and o
   };
   const { timeoutSeconds } = judge.webhooks.mutate[0];
 
-  console.log(callsFor({ containers: [{ name: 'app', image: 'app:1' }] }), callsFor(HARDENED));
   expect(callsFor({ containers: [{ name: 'app', image: 'app:1' }] })).toContain('fail');
   expect(callsFor(HARDENED)).not.toContain('fail');
   expect(callsFor(HARDENED).length * timeoutSeconds).toBeLessThan(REQUEST_SECONDS);

@@ -23,8 +23,8 @@ const ATTESTOR = { ...SIGNING, spec: { ...SIGNING.spec, images: ['ghcr.io/shop/*
 
 const manifests = NAMES.flatMap(documentsOf).map(({ kind, name, object }) => {
   if (kind === 'ConfigMap' && name === 'image-mirror') return { ...object, data: MIRRORS };
-  // An outage skips a validation that ignores failures.
-  return kind === 'ValidatingAdmissionPolicy' ? { ...object, spec: { ...object.spec, failurePolicy: 'Fail' } } : object;
+  // An outage skips a validation that ignores failures, and a mutation that does hides its errors.
+  return kind.endsWith('AdmissionPolicy') ? { ...object, spec: { ...object.spec, failurePolicy: 'Fail' } } : object;
 });
 const view = viewOf(compile([...manifests, ATTESTOR], { checkTypes: false }), { now: 0 });
 

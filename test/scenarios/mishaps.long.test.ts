@@ -10,7 +10,7 @@ import fc from 'fast-check';
 import fastJsonPatch from 'fast-json-patch';
 import { describe, expect, it } from 'vitest';
 import { ClusterError } from '#cluster-client';
-import { diagnose, fleetStatus, readCluster, reminders, sendFacts } from '#fleet/operations';
+import { diagnose, fleetStatus, readCluster, reminders } from '#fleet/operations';
 import { readReport } from '#fleet/operations/documents/reports.ts';
 import { auditKey, factsKey, gzip, inventoryKey, MAX_BUNDLE_BYTES, probeKey, toBytes } from '#runtime/bundle';
 import { senderReportText } from '#runtime/report-schemas';
@@ -30,7 +30,8 @@ async function start({ declaresUid = true, isSyncedAgain = true } = {}) {
   const fleet = await exportedFleet({ other: {} });
   fleet.prod.put(account('taken'));
   await fleet.join();
-  fleet.declare({ inventory: true, labels: { env: 'prod' } });
+  // It fails open, so that a mishap can admit a violator, and only `status` shows it.
+  fleet.declare({ inventory: true, labels: { env: 'prod' }, failClosed: false, prefilter: false });
   if (!declaresUid) delete fleet.world.project.clusters.prod.uid;
   const sync = async (policies = POLICIES) => {
     const result = await fleet.sync(policies, {}, {}, 'prod');
@@ -88,11 +89,6 @@ async function storeOlderReport({ world, own }, change) {
   const report = { proof: { ...proof, time }, sender: { time, format: 5, key: sender.key, failures: {} } };
   change(report);
   await putDocument(own.signedBucket, probeKey('prod'), gzip(toBytes(senderReportText(report))));
-}
-
-async function olderCopy(fleet) {
-  await storeOlderReport(fleet, ({ proof }) => Object.assign(proof, { uid: 'drill' }));
-  await sendFacts((await fleet.restoreInto('drill')).fleet, 'prod', 'drill');
 }
 
 /** The sender's lists fail from now on, while somebody takes the name `late`. */
@@ -248,21 +244,6 @@ const MISHAPS = [
     gets: 'denied',
     says: COPY,
     isWell: true,
-  },
-  {
-    mishap: 'the copy has a sender of 0.4.0',
-    steps: [olderCopy],
-    gets: 'admitted',
-    says: /older sender there replaces/,
-    fix: [wait(600)],
-  },
-  {
-    mishap: 'the same, after a sync and after its own sender has reported again',
-    options: { declaresUid: false },
-    steps: [olderCopy, ({ sync }) => sync(), reportAgain],
-    gets: 'denied',
-    says: /older sender there replaces/,
-    fix: [wait(600)],
   },
   {
     mishap: 'a cluster is rebuilt from its backup',

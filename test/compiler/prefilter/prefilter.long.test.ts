@@ -105,10 +105,10 @@ it.each([
   ],
   ['a bundled param', withParam('ConfigMap', { a: 'no' }, `params.data.a == 'yes' || ${NO_HOST}`), '- fail', '- fail'],
   [
-    'a param that can be missing',
+    'a Warn binding whose param can be missing',
     withParam('ConfigMap', undefined, NO_HOST, WARN),
     'ignore ignore',
-    'fail+ignore fail+ignore',
+    'ignore ignore',
   ],
 ])('%s: where a good and a bad Pod go, without and with failClosed', (_, objects, open, closed) => {
   expect([false, true].map((failClosed) => calls(objects, [GOOD, BAD], { failClosed }))).toEqual([open, closed]);

@@ -7,13 +7,17 @@ import { judgeOf } from '../prefilter/judge.ts';
 
 const only = (action, more = {}) => ({ ...more, binding: { validationActions: [action] } });
 const SECRETS = { resources: ['secrets'] };
-const FACTS = { ...NO_FACTS, namespaces: new Map(['default', 'postern'].map((name) => [name, namespace(name)])) };
+const FACTS = {
+  ...NO_FACTS,
+  namespaces: new Map(['default', 'postern'].map((name) => [name, { kind: 'found', value: namespace(name) }])),
+};
 
 describe.each(['1.25', '1.29', '1.36'])('on Kubernetes %s', (kubernetes) => {
   /** Returns the failure policy of each webhook that the request goes to. */
   function callsFor(policies, sent, phase = 'validate', username = 'admin') {
     const judge = judgeOf(compile(policies), { kubernetes, prefilter: false, failClosed: true });
-    return judge.sent(buildRequest({ object: sent, userInfo: { username } }, clusterKindsFor({})), phase, FACTS).calls;
+    const request = { ...buildRequest({ object: sent }, clusterKindsFor({})), userInfo: { username } };
+    return judge.sent(request, phase, FACTS).calls;
   }
 
   it.each([

@@ -85,8 +85,10 @@ it('a rotation that fails says that the old token must stay', async () => {
   world.app = undefined;
   const [connectIo, rotateIo] = [testIo(), testIo()];
 
-  expect(await writeConnectionFiles(await connect(), '-', connectIo)).toBe(3);
-  expect(await writeConnectionFiles(await rotateWithoutCluster(farFleet(), 'prod'), '-', rotateIo)).toBe(3);
+  expect(await writeConnectionFiles(await connect(), world.project, '-', connectIo)).toBe(3);
+  expect(await writeConnectionFiles(await rotateWithoutCluster(farFleet(), 'prod'), world.project, '-', rotateIo)).toBe(
+    3,
+  );
 
   expect(connectIo.errors()).not.toContain('two tokens');
   expect(rotateIo.errors()).toContain('do not end the old one');

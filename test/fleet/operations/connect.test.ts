@@ -32,12 +32,17 @@ it('two runs write the same file, so the first one can still be applied', async 
 
 it('only the user can read the file, and there is none while the function is down', async () => {
   const folder = temporaryFolder('connect');
-  expect(await writeConnectionFiles(await world.connect('prod'), join(folder, 'a'), testIo())).toBe(0);
+  expect(await writeConnectionFiles(await world.connect('prod'), world.project, join(folder, 'a'), testIo())).toBe(0);
   expect((await stat(join(folder, 'a'))).mode & 0o777).toBe(0o600);
   world.app = undefined;
-  expect(await writeConnectionFiles(await connectCluster(world.fleet(), 'prod', {}), join(folder, 'b'), testIo())).toBe(
-    3,
-  );
+  expect(
+    await writeConnectionFiles(
+      await connectCluster(world.fleet(), 'prod', {}),
+      world.project,
+      join(folder, 'b'),
+      testIo(),
+    ),
+  ).toBe(3);
   await expect(stat(join(folder, 'b'))).rejects.toThrow('ENOENT');
 });
 

@@ -27,7 +27,9 @@ async function throttledWorld(names, onTestFinished) {
   onTestFinished(double.close);
   const { now, sleep } = createClock();
   Object.assign(double, { limitsWrites: true, now });
-  const world = await createWorld(Object.fromEntries(names.map((name) => [name, { facts: 'snapshot' }])));
+  const world = await createWorld(
+    Object.fromEntries(names.map((name) => [name, { facts: 'snapshot', prefilter: false }])),
+  );
   const { bucket, endpoint, region, credentials } = double;
   Object.assign(world.bucket, s3Store({ bucket, sleep, timeoutMs: 60_000, client: { endpoint, region, credentials } }));
   const sync = async (manifests, more) =>

@@ -130,7 +130,8 @@ describe.each(['s3://bundles/fleet', 'r2://abc/bundles'])('--gitops with %s', (s
     expect(steps).toContain('  postern join shop --context me@Shop');
     expect(await readdir(join(folder, 'teams/admission/.postern'))).not.toContain('unsealing-key.pem');
     const project = await loadProject(join(folder, 'teams/admission'));
-    expect(project).toMatchObject({ branch: 'postern-manifests', prefilter: true, mutateFirst: true, clusters: {} });
+    expect(project).toMatchObject({ branch: 'postern-manifests', clusters: {} });
+    expect([project.prefilter, project.mutateFirst]).toEqual([undefined, undefined]);
     expect(project.sealingKey).toBeUndefined();
   });
 

@@ -57,7 +57,8 @@ export const REQUESTS = {
 };
 
 export async function startCluster(atEnd) {
-  const fleet = await exportedFleet({ prod: { secretParams: true } }, atEnd);
+  // Only a cluster that fails open shows what the function decides with old facts.
+  const fleet = await exportedFleet({ prod: { secretParams: true, failClosed: false, prefilter: false } }, atEnd);
   const { prod } = fleet;
   const policies = [...POLICIES];
 

@@ -25,7 +25,8 @@ import { build, NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
 import { random as seeded } from '../../support/random.ts';
 
 const DOWN = { get: () => Promise.reject(new StoreError('unavailable', 'down')) };
-const CLUSTERS = { dev: {}, prod: { channel: 'production' } };
+/** With a prefilter, each version would need its own webhooks. */
+const CLUSTERS = { dev: { prefilter: false }, prod: { channel: 'production', prefilter: false } };
 
 class Killed extends Error {}
 

@@ -243,7 +243,7 @@ async function run(seed, broken, count, trace) {
       await judge.enforces('status says enforcing', name, view, settings);
       // After a rollback or a publish, the filter is that of the last sync, and `status` must say so.
       if (outage?.outdated) count('status says that the filter is outdated');
-      else if (outage && !site.isDown) await checkOutage(site, name, view, settings, count);
+      else if (outage && settings.prefilter && !site.isDown) await checkOutage(site, name, view, settings, count);
     }
   }
 

@@ -27,7 +27,7 @@ const REQUESTS = {
 
 /** Matches a command that a text tells its reader to run, unlike one that it only offers or mentions. */
 const INSTRUCTION =
-  /(?<!To (?:get it back|end it earlier), )(?:[Rr]un|until|After that,|old one with|URLs of) `(postern [^`]+)`|^ {2}(kubectl --context .+)$/gm;
+  /(?<!To (?:get it back|end it earlier), )(?:[Rr]un|until|After that,|old one with|URLs of) `(postern [^`]+)`|(?<!undo this:\n)^ {2}(kubectl --context .+)$/gm;
 
 /** Something that a text asks for in words, and how the user does it. */
 export type Chore = readonly [asks: RegExp, run: (text: string) => Promise<unknown>];

@@ -133,7 +133,7 @@ describe('old webhooks', () => {
     for (let id = 0; id < 40; id++) {
       if (id === 20) get.mockClear();
       world.cluster('prod').put(JSON.parse(text.replace(/routing-\w+/g, `routing-${id}`)));
-      expect(await verdict('good')).toBe('refused');
+      expect(await verdict('bad')).toBe('refused');
     }
     expect(get).not.toHaveBeenCalled();
   });

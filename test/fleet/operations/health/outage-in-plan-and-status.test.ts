@@ -223,9 +223,11 @@ describe('a function that was rolled back', () => {
     [{ server: 'unstated' }, 'the server system/postern is older'],
     [{ sender: 10 }, 'its sender is older'],
   ])('behind a Service, a report with %j gets a warning from `status` and from a sync: %s', async (formats, text) => {
-    const fleet = await exportedFleet({ prod: { sender: true, service: 'system/postern' } });
+    const fleet = await exportedFleet({
+      prod: { sender: true, service: 'system/postern', failClosedWithoutProof: true },
+    });
     await fleet.join();
-    await fleet.deliverInStages([policy('strict')]);
+    await fleet.sync([policy('strict')]);
     await fleet.reportFormats(formats);
 
     const { state, olderPods: reason = '' } = await fleet.status();

@@ -181,6 +181,7 @@ describe('the reserve', () => {
   };
 
   it("has the revision of the cluster's webhooks, until the function is back", async () => {
+    fleet.declare({ prefilter: false });
     await sync();
     await sync(WIDER);
     await world.publish([policy('maps', 'false')]);

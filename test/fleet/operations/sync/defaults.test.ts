@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { connectCluster, openDenials, readCluster, rotateToken } from '#fleet/operations';
 import { saveCluster } from '#fleet/operations/deliver/record.ts';
-import { connectionOf, storedConnection } from '#fleet/operations/documents/connection.ts';
+import { connectionOf } from '#fleet/operations/documents/connection.ts';
 import { without } from '#fleet/operations/without.ts';
 import { mutation, policy } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet } from '../exported-fleet.ts';
@@ -29,7 +29,7 @@ async function worldWithoutDefaults() {
 
   const before = await readCluster(world.store, 'prod');
   const { record, ...settings } = without(connectionOf('prod', before), 'failClosed');
-  const connection = storedConnection({ ...settings, record: without(record, 'hasDefaults') });
+  const connection = { ...settings, record: without(record, 'hasDefaults') };
   await saveCluster(world.fleet(), 'prod', before, { ...before, connection });
   world.project.clusters.prod = {};
   return world;

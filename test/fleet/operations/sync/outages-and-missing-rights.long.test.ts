@@ -15,7 +15,8 @@ import { exportedFleet } from '../exported-fleet.ts';
 
 let fleet: Awaited<ReturnType<typeof exportedFleet>>;
 beforeEach(async () => {
-  fleet = await exportedFleet();
+  // So the first sync of a cluster waits for nothing but its facts.
+  fleet = await exportedFleet({ prod: { failClosed: false } });
   await fleet.join();
 });
 
