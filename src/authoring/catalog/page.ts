@@ -7,7 +7,7 @@ const INTRODUCTION = `# Shipped policies
 
 These policies come with postern. \`postern add <policy>\` copies one into your project, and \`postern catalog\` searches them. Before you enforce a policy, read its README: that has the settings, the names of the checks, the ways around the policy, and ready exceptions for operators that the policy would stop.
 
-- **A validating policy begins with warnings,** which also go to the audit log. \`postern add <policy> --enforce\` makes it deny. A mutating policy changes objects from the start, and never overwrites what an author has set.
+- **A validating policy begins with warnings,** which also go to the audit log. \`postern add <policy> --enforce\` makes it deny, by merging \`deny.yaml.off\` into its binding. The binding keeps its name, so a denial is not repeated as a warning. A mutating policy changes objects from the start, and never overwrites what an author has set.
 - **A rule for Pods only warns about their workload,** such as a Deployment, unless you [deny workloads too](../guides/exceptions.md#deny-workloads-too).
 - **Existing objects keep working.** An update passes if it does not touch what the policy is about. [A restore from a backup](../guides/exceptions.md#restore-a-backup) creates objects anew, so the policy checks them.
 - **Settings are in \`params.yaml\`,** a ConfigMap in \`kube-system\`, where only administrators can change it.
