@@ -136,7 +136,6 @@ export async function measureCluster(programs: string, options: Options): Promis
       if (host !== 'node') continue;
 
       // What these add does not depend on the host.
-      settings.push(calling(`${names.prefilter} and failClosed`, postern, BOTH));
       for (const delay of options.distances) {
         const distant = await atDistance(postern, delay);
         started.push(distant);
@@ -215,9 +214,8 @@ async function warmUp(client: Client, pids: Webhook['pids']): Promise<void> {
   await send(client, 'violator', WARM_UP * pids().length, IN_FLIGHT);
 }
 
-/** The fail modes. The manual recommends the first. With both settings, each mutating webhook has a twin, and that takes time. */
-const PREFILTER = { prefilter: true };
-const BOTH = { prefilter: true, failClosed: true };
+/** The defaults of `sync` and of `connect`. */
+const PREFILTER = { prefilter: true, failClosed: true };
 const FAIL_CLOSED = { failClosed: true };
 
 type FailMode = Pick<RoutingOptions, 'prefilter' | 'failClosed'>;
