@@ -4,6 +4,7 @@
  */
 import { someOf } from '#authoring/output';
 import { compileExpression } from '#compiler/compile';
+import { UNFILTERED_PREFIX } from '#compiler/prefilter';
 import { outageInPhase, type Routing } from '#compiler/webhook';
 import type { CompiledMutatingPolicy, CompiledPolicies, Phase } from '#engine/policy';
 import type { ObjectFinding } from './results.ts';
@@ -39,6 +40,14 @@ export interface RefusalEvidence {
   readonly applying: readonly string[];
   /** Those of the `UnfilteredBindings` that match it. */
   readonly unfiltered: readonly string[];
+  /** Those of `applying` that keep a check out of the prefilter. */
+  readonly partlyFiltered: readonly string[];
+}
+
+/** Lists the validating policies with a variable that their author has left to the function. */
+export function listPartlyFiltered({ validating }: CompiledPolicies): readonly string[] {
+  const partly = validating.filter(({ variables }) => variables.some(({ name }) => name.startsWith(UNFILTERED_PREFIX)));
+  return partly.map(({ name }) => name);
 }
 
 /**
@@ -91,7 +100,7 @@ const TOO_LARGE = 'it is too large for the prefilter to judge';
 
 /** Explains why an outage refuses an object, and how to fix that. The first cause that fits wins. */
 export function explainRefusal(
-  { phase, violation, writerFinding, applying, unfiltered }: RefusalEvidence,
+  { phase, violation, writerFinding, applying, unfiltered, partlyFiltered }: RefusalEvidence,
   { hasPrefilter, ...allUnfiltered }: UnfilteredBindings & { readonly hasPrefilter: boolean },
 ): Cause {
   if (violation)
@@ -128,6 +137,12 @@ export function explainRefusal(
     return {
       reason: `its writer is not known, and ${writerFinding.policy} ${writerFinding.message}`,
       fix: 'check again with --as and the user who writes it',
+    };
+
+  if (unfiltered.length === 0 && partlyFiltered.length > 0)
+    return {
+      reason: `only the function can decide it: ${someOf(partlyFiltered, 'policies')} can keep a check out of the prefilter`,
+      fix: 'give the object an exception from that policy, or the policy `failurePolicy: Ignore`',
     };
 
   // Each closed binding is filtered. The only cause left is that the prefilter sends what is too costly to evaluate.

@@ -18,6 +18,7 @@ import { type JudgePolicies, judgeFor, setupFor } from './judge/judge.ts';
 import {
   type Cause,
   explainRefusal,
+  listPartlyFiltered,
   listUnfilteredBindings,
   OLD_WEBHOOKS,
   type RefusalEvidence,
@@ -138,6 +139,7 @@ export async function findRefusals(
       writerFinding: usual.findings.find(({ action }) => action === 'DependsOnWriter'),
       applying: [...new Set(policies)].filter(Boolean).sort(),
       unfiltered,
+      partlyFiltered: listPartlyFiltered(compiled).filter((name) => policies.includes(name)),
     };
   };
 

@@ -44,6 +44,7 @@ export {
   withoutFilter,
 } from './entry-filter.ts';
 export { sparedCondition } from './own-writes.ts';
+export { UNFILTERED_PREFIX } from './policy-trees.ts';
 export { singleRules } from './shards.ts';
 export { type BindingSubject, bindingSubject, TOO_MANY_SELECTORS } from './subject.ts';
 export { closedEffects, type EntryMember } from './tests.ts';

@@ -39,7 +39,7 @@ export interface PolicyTrees {
  * A policy's author keeps a variable out of the filter by a name that begins like this. The function then decides each
  * request whose verdict depends on that variable.
  */
-const UNFILTERED_PREFIX = 'posternUnfiltered';
+export const UNFILTERED_PREFIX = 'posternUnfiltered';
 /** The name of the `unknown` node for such a variable. It is the author's choice, so it is no obstacle. */
 export const LEFT_TO_FUNCTION = 'the policy leaves it to the function';
 

@@ -51,7 +51,9 @@ describe.each(['1.25', '1.29', '1.36'])('on Kubernetes %s', (kubernetes) => {
     expect(callsFor([mutation('m')], own, 'mutate')).toEqual(['ignore']);
   });
 
-  it.skipIf(kubernetes === '1.25')("the API server's own write fails open", () => {
-    expect(callsFor([policy('p')], object('ConfigMap', 'a'), 'validate', 'system:apiserver')).toEqual(['ignore']);
+  it("the API server's own write fails open, if the cluster has match conditions", () => {
+    const expected = kubernetes === '1.25' ? 'fail' : 'ignore';
+
+    expect(callsFor([policy('p')], object('ConfigMap', 'a'), 'validate', 'system:apiserver')).toEqual([expected]);
   });
 });

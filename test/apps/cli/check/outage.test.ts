@@ -114,6 +114,13 @@ it.each([
     addsTeam('true').map((one) => ({ ...one, spec: { ...one.spec, variables: undefined } })),
     'is sent for add-team',
   ],
+  [
+    true,
+    policy('deep', 'variables.posternUnfilteredTeam', {
+      variables: [{ name: 'posternUnfilteredTeam', expression: HAS_TEAM }],
+    }),
+    'deep can keep a check out of the prefilter',
+  ],
 ])('under failClosed with prefilter %s, --outage names the cause %#', async (prefilter, policies, cause) => {
   const folder = await folderWith(policies);
   const clusters = { prod: { failClosed: true, prefilter, kubernetes: '1.36' } };
