@@ -117,11 +117,17 @@ async function createProject(folder, host, manifests) {
     mustBash(`node '${resolve('dist/postern.mjs')}' ${line}`, root, { ...env, KUBECONFIG });
 
   await mkdir(root);
-  await postern(`init . --prefilter --out clusters --store ${host.storeAddress} --url ${host.url}`);
+  await postern(`init . --out clusters --store ${host.storeAddress} --url ${host.url}`);
 
   const settings = parse(await readFile(join(root, 'postern.yaml'), 'utf8'));
   await writeFile(join(root, 'function.crt'), host.certificate);
-  await writeFile(join(root, 'postern.yaml'), stringify({ ...settings, image: IMAGE, certificate: 'function.crt' }));
+  // A cluster that fails closed would hide each wrong answer from old facts behind a refusal.
+  const own = {
+    image: IMAGE,
+    certificate: 'function.crt',
+    clusterDefaults: { ...settings.clusterDefaults, failClosed: false },
+  };
+  await writeFile(join(root, 'postern.yaml'), stringify({ ...settings, ...own }));
 
   await rm(join(root, 'policies'), { recursive: true });
   await mkdir(join(root, 'policies'));

@@ -199,9 +199,7 @@ it('npm run deploy leads to a denial and a patch on Workers', async () => {
   expect(await run(TEAM_OF_POD)).toBe('unknown');
   expect([await run(KEYS), await run(NEW_FILES)]).toEqual([keys, 'examples/postern.yaml\n']);
 
-  expect(await run('grep prefilter examples/postern.yaml; ls wrangler*')).toBe(
-    'prefilter: true\nwrangler.store.toml\nwrangler.toml\n',
-  );
+  expect(await run('ls wrangler*')).toBe('wrangler.store.toml\nwrangler.toml\n');
 
   const [disconnect] = commandBlocks('docs/deploy/cloudflare.md').at(-1).lines;
   await run(disconnect.replace('prod', 'trial'));

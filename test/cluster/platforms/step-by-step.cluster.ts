@@ -60,7 +60,7 @@ it('leads to a patch and a denial by the Worker, with generated and with hand-wr
 
   // The starter policy also matches workloads, which the page's rules do not send.
   expect(await run('postern status')).toMatch(/not verified.*written by hand.*admitted unchecked.*cronjobs/s);
-  expect(await run('postern sync --adopt --dry-run')).toMatch(/fail: closed to open.*failClosed: true.*leaves/s);
+  expect(await run('postern sync --adopt --dry-run')).toMatch(/prefilter: off to on.*leaves/s);
 
   // The newest policies answer at once. One that needs the labels of a namespace is not skipped in silence.
   await run(`sed -i 's/^    resourceRules:/    namespaceSelector: {matchLabels: {env: prod}}\\n&/' policies/no-*
