@@ -253,8 +253,9 @@ function outdatedIn(
   const stillClosed = enforcing.filter((member) => !isOpen(member) && member.policy.failurePolicy !== 'Ignore');
 
   // An exception's digest names those of its policies that failed closed at the last sync, even if they have changed
-  // since.
-  const closedBindings = Object.values(exact.names);
+  // since. Bindings that do the same share a digest, and `names` has only one of them.
+  const unchanged = enforcing.filter(({ digest }) => digest in exact.names).map(({ binding }) => binding.name);
+  const closedBindings = [...Object.values(exact.names), ...unchanged];
   const closedPolicies = (entry.phase === 'validate' ? compiled.validating : compiled.mutating).filter(({ bindings }) =>
     bindings.some(({ name }) => closedBindings.includes(name)),
   );

@@ -110,6 +110,12 @@ it.each([
   );
 });
 
+it('they do not lag behind an exception from one of two policies that do the same', () => {
+  const manifests = [policy('a'), policy('b'), excepting('x')];
+
+  expect(outageOf(routingOf(manifests, FILTERED), viewFrom(manifests), []).outdated).toBeUndefined();
+});
+
 it('they also lag behind an exception from a mutation that fails closed', () => {
   const routing = routingOf([mutation('a')], { ...FILTERED, ...CLOSED });
   const after = viewFrom([mutation('a'), exceptionFor('x', { mutations: ['a'] })]);
