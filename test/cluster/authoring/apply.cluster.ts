@@ -106,15 +106,16 @@ it.each([
 });
 
 it.each([
-  ['bare', 'create', undefined, 1],
-  ['more-labels', 'create', { team: 'a' }, 1],
-  ['other-value', 'create', { env: 'dev' }, 0],
-  ['applied-before', 'apply', { team: 'a' }, 0],
-])("a Namespace over the cluster's: %s", async (name, verb, ownLabels, code) => {
+  ['bare', 'create', undefined, 1, 1],
+  ['more-labels', 'create', { team: 'a' }, 1, 1],
+  ['other-value', 'create', { env: 'dev' }, 0, 0],
+  // kubectl removes the label `env`, but Helm or Flux may keep it, so the workload is not checked.
+  ['applied-before', 'apply', { team: 'a' }, 0, 3],
+])("a Namespace over the cluster's: %s", async (name, verb, ownLabels, code, codeOfCheck) => {
   const namespace = (labels) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } });
   const stored = await kubectl(verb, namespace({ env: 'prod' }));
   const workload = deployment({ name: 'web', namespace: name }, { hostNetwork: true });
-  expect(await exitCodeOfCheck([namespace(ownLabels), workload], '--cluster-objects', stored)).toBe(code);
+  expect(await exitCodeOfCheck([namespace(ownLabels), workload], '--cluster-objects', stored)).toBe(codeOfCheck);
 
   const applied = await kubectl('apply', namespace(ownLabels));
   expect(appliedOver(stored, namespace(ownLabels)).metadata.labels).toEqual(applied.metadata.labels);

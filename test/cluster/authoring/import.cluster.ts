@@ -68,6 +68,28 @@ it('native policies come with their bindings and params', async () => {
   expect([await check('x'), await check('y')]).toEqual([1, 0]);
 });
 
+/** Its flags make Kyverno honour all exceptions. */
+const CONTROLLER = {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: {
+    name: 'kyverno',
+    namespace: 'default',
+    labels: { 'app.kubernetes.io/component': 'admission-controller' },
+  },
+  spec: {
+    selector: { matchLabels: { app: 'kyverno' } },
+    template: {
+      metadata: { labels: { app: 'kyverno' } },
+      spec: {
+        containers: [
+          { name: 'kyverno', image: 'kyverno', args: ['--enablePolicyException=true', '--exceptionNamespace=*'] },
+        ],
+      },
+    },
+  },
+};
+
 it('a cluster moves over', async () => {
   const named = (name: string, object: JsonObject) => ({ ...object, metadata: { name, namespace: 'default' } });
   await install(clusterPolicy(NEEDS_TEAM), 'clusterpolicies');
@@ -89,6 +111,9 @@ it('a cluster moves over', async () => {
     'policyexceptions',
   );
   await apply(named('old', deployment('a: b')));
+  expect((await imported()).err).toContain('Kyverno may ignore the PolicyException p');
+
+  await apply(CONTROLLER);
   const first = await imported();
   expect(first).toMatchObject({ code: 0, err: expect.stringContaining('Kyverno can go') });
 
