@@ -182,7 +182,7 @@ describe.skipIf(!browserPath)('the site', () => {
       ['uninstall', 'operate/teardown.html#remove-postern'],
       ['EKS', 'start/kyverno-on-eks.html#from-kyverno-on-eks'],
       ['IRSA', 'start/kyverno-on-eks.html#3-test-the-roles-of-service-accounts-irsa'],
-      ['failurePolicy', 'guides/fail-modes.html#which-mode-to-choose'],
+      ['failurePolicy', 'guides/fail-modes.html#what-an-outage-does'],
       ['cost', 'operate/function.html#cost'],
       ['list exceptions', 'guides/exceptions.html#list-all-exceptions'],
       ['pricing', 'operate/function.html#cost'],

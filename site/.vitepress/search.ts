@@ -32,8 +32,9 @@ const ALIASES = {
   Traces: 'tracing, OpenTelemetry, Datadog',
   'Try a change first': 'canary, shadow',
   Tutorial: 'quickstart, getting started',
+  'What an outage does': 'failurePolicy, fail open, fail closed',
   'What stays in Kyverno': 'generate, cleanup',
-  'Which mode to choose': 'failurePolicy, fail open, fail closed',
+  'Who was denied': 'audit log',
   'Write an exception': 'waiver',
   'Write policies': 'new policy',
 };
