@@ -115,11 +115,12 @@ it(`seed ${SEED}: with the function up and down, under a native copy, and in che
     return [...verdicts, await passes(pathOf(object), updated, 'PUT')];
   }
 
-  async function expectEqualVerdicts() {
-    await soon(async () => expect(await passes(pathOf(renamed(RENDERED[0])), undefined, 'DELETE')).toBe(false));
+  async function expectEqualVerdicts(samples = SAMPLES) {
+    const role = renamed(RENDERED.find(({ kind }) => kind === 'ClusterRole'));
+    await soon(async () => expect(await passes(pathOf(role), undefined, 'DELETE')).toBe(false));
 
     const seen = new Set();
-    for (const { object, change, seed } of SAMPLES) {
+    for (const { object, change, seed } of samples) {
       const expected = await verdictsOn(renamed(object), change, seed);
       expect(await verdictsOn(object, change, seed), `${keyOf(object)}: ${change}`).toEqual(expected);
       seen.add(expected[0]);
@@ -152,7 +153,8 @@ it(`seed ${SEED}: with the function up and down, under a native copy, and in che
   stage.state.more = [approval(NATIVE)];
   await stage.exportFiles();
   await stage.stopFunction();
-  await expectEqualVerdicts();
+  // An outage admits everything in the namespace postern, and so the Namespace itself, but none of another name.
+  await expectEqualVerdicts(SAMPLES.filter(({ object }) => object.kind !== 'Namespace'));
 
   await stage.applier.reconcile();
   await stage.run('kubectl delete validatingwebhookconfiguration postern');

@@ -9,9 +9,9 @@ import { soon } from '../harness/soon.ts';
 import { expectEqualToFiles, verdictOn } from './judge.ts';
 
 export const FAIL_MODES = {
-  open: {},
-  prefilter: { prefilter: true },
-  failClosed: { failClosed: true, failClosedWithoutProof: true },
+  open: { failClosed: false, prefilter: false },
+  prefilter: { failClosed: false },
+  failClosed: { prefilter: false, failClosedWithoutProof: true },
 };
 
 const ALL_KINDS = { apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*'] };

@@ -230,7 +230,8 @@ describe.skipIf(programs.missing)(TITLE, { shuffle: false }, () => {
       value,
     }));
     const clusterDefaults = {
-      failClosed: true,
+      // So compliant requests need a local copy too.
+      prefilter: false,
       pod: { env, nodeSelector: { 'kubernetes.io/hostname': 'node' }, caConfigMap: 'kube-root-ca.crt' },
     };
     await edit('fleet/postern.yaml', {
