@@ -1,5 +1,6 @@
 /** The built Workers in Miniflare, with the bindings that wrangler reads from their configurations. */
-import { join } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { WorkerOptions } from 'miniflare';
 import type { Tls } from '#runtime/serve/node';
 import { type R2BucketLike, r2Store } from '#runtime/store/r2.ts';
@@ -60,7 +61,16 @@ async function readWorker(root: string, file: string) {
   // The key comes with `variables`, so wrangler must not warn that it is missing.
   const { workerOptions, main = '' } = wrangler.unstable_getMiniflareWorkerOptions({ ...config, secrets: undefined });
 
-  // wrangler matches the globs of its rules in the Worker's folder, and Miniflare against whole paths.
-  const modulesRules = [{ type: 'ESModule' as const, include: ['**/*.mjs'] }];
-  return { ...workerOptions, name: config.name, modules: true, scriptPath: main, modulesRoot: root, modulesRules };
+  return { ...workerOptions, name: config.name, modules: modulesBeside(main), modulesRoot: root };
+}
+
+/**
+ * Lists the built modules, with `main` first. If Miniflare followed the imports itself, it would fail for the reserve,
+ * which a Worker need not have.
+ */
+function modulesBeside(main: string): { type: 'ESModule'; path: string }[] {
+  const folder = dirname(main);
+  const paths = readdirSync(folder).map((name) => join(folder, name));
+  const others = paths.filter((path) => path.endsWith('.mjs') && path !== main);
+  return [main, ...others].map((path) => ({ type: 'ESModule', path }));
 }
