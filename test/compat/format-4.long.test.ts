@@ -67,6 +67,8 @@ it('a frozen store serves the webhooks that were made for it, and holds the proo
     readFileSync('test/compat/fixtures/format-4/recorded.json', 'utf8'),
   );
   const world = await createWorld(clusters, time);
+  // The frozen cluster is from before these were on by default.
+  Object.assign(world.project.clusters.prod, { failClosed: false, mutateFirst: false });
   const store = signedStore(fileStore('test/compat/fixtures/format-4/store'), { trusted: publicKeys });
   world.app = world.startFunction({ store });
   world.cluster('prod').put(...webhooks, ...['runner-1', 'openshift-etcd'].map((name) => namespace(name)));

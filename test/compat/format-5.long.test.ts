@@ -18,6 +18,8 @@ const { time, project, webhooks } = JSON.parse(readFileSync(`${FIXTURE}/recorded
 async function open(frozen = fileStore(`${FIXTURE}/store`)) {
   const world = await createWorld({}, time);
   Object.assign(world.project, project);
+  // The frozen cluster is from before these were on by default.
+  Object.assign(world.project.clusters.prod, { failClosed: false, prefilter: false, mutateFirst: false });
   const store = signedStore(frozen, { trusted: project.publicKeys });
   world.app = world.startFunction({ store });
   world.cluster('prod').put(...webhooks, namespace('openshift-etcd'));

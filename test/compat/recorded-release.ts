@@ -10,6 +10,7 @@ import { buffer } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { parseDocument } from 'yaml';
 import { LAST_RELEASE } from '../support/releases.ts';
 import { NODE } from '../support/short-lived-node.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -58,12 +59,21 @@ function callsOf(sent) {
   return sent.routes?.map((route) => ({ ...sent, route, status: 200 })) ?? sent;
 }
 
+/** Follows the changelog's step for a project that is to stay as it was before clusters failed closed by default. */
+function withOldMode(project) {
+  const settings = parseDocument(project);
+  for (const path of [['prefilter'], ['mutateFirst'], ['clusterDefaults', 'failClosed']])
+    if (!settings.hasIn(path)) settings.setIn(path, false);
+  return settings.toString({ indentSeq: false, lineWidth: 0 });
+}
+
 /**
  * Declares the tests of a release. `afterWrites` says which recorded reviews are allowed after its recorded writes, twenty days later.
  * `prepare` gets the copy of the fixture, and returns how to adapt recorded text to this run. With `keepsUrl`, postern.yaml keeps
  * the recorded URL, and the fixture's clock.mjs sends its calls to the port of this run. `more` declares further tests, which run after
  * the recorded writes. `afterInit` runs once the keys of this run exist. `adaptEnvironment` changes the variables of each process.
  * `correct` edits the recorded JSON of commands, by their lines, where the changelog says that it was wrong.
+ * With `keepsOldMode`, the project turns off each of `failClosed`, `prefilter` and `mutateFirst` that it has not set.
  */
 export async function testRelease(
   release,
@@ -71,6 +81,7 @@ export async function testRelease(
   {
     prepare = async () => (same) => same,
     keepsUrl = false,
+    keepsOldMode = false,
     afterInit,
     more,
     correct,
@@ -191,6 +202,7 @@ export async function testRelease(
     const [key] = /ed25519:[\w-]{43}/.exec(read('new/postern.yaml'));
     const project = read('postern.yaml').replace(/^url: .*/m, `url: ${keepsUrl ? recordedUrl : url}`);
     fs.writeFileSync(at('postern.yaml'), project.replace('publicKeys:\n', `publicKeys:\n- ${key}\n`));
+    if (keepsOldMode) fs.writeFileSync(at('postern.yaml'), withOldMode(read('postern.yaml')));
     await afterInit?.({ at, read });
     await once(free.close(), 'close');
     await serve(0);

@@ -57,5 +57,5 @@ function more(release) {
 await testRelease(
   '0.10.0',
   { 'scan: worse': false },
-  { keepsUrl: true, afterInit: addKubectl, adaptEnvironment, more },
+  { keepsUrl: true, keepsOldMode: true, afterInit: addKubectl, adaptEnvironment, more },
 );

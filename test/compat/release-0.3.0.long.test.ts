@@ -1,5 +1,11 @@
+import fs from 'node:fs';
 import { expect, it } from 'vitest';
 import { testRelease } from './recorded-release.ts';
+
+/** `null` takes back what `clusterDefaults` says, so this cluster must state the old mode itself. */
+function afterInit({ at, read }) {
+  fs.writeFileSync(at('fleet/dev.yaml'), read('fleet/dev.yaml').replace('"failClosed": null', '"failClosed": false'));
+}
 
 function more({ json, read, expectRecorded }) {
   it('a day later, the senders are silent', async () => {
@@ -30,5 +36,5 @@ function more({ json, read, expectRecorded }) {
 await testRelease(
   '0.3.0',
   { 'shadow decides nothing': false, violator: false, 'exception: one check': false, 'exception: patterns': true },
-  { keepsUrl: true, more },
+  { keepsUrl: true, keepsOldMode: true, afterInit, more },
 );

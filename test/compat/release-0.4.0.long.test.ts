@@ -95,5 +95,5 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
 await testRelease(
   '0.4.0',
   { 'exception: a true condition': false, 'exception: an image by pattern': true },
-  { keepsUrl: true, afterInit, more },
+  { keepsUrl: true, keepsOldMode: true, afterInit, more },
 );

@@ -84,4 +84,8 @@ function correct(json) {
   json[line] = JSON.parse(JSON.stringify(json[line]).replaceAll('"Deny":3', '"Deny":1'));
 }
 
-await testRelease('0.5.0', { 'host ports: listed': false, 'sysctls: listed': true }, { keepsUrl: true, more, correct });
+await testRelease(
+  '0.5.0',
+  { 'host ports: listed': false, 'sysctls: listed': true },
+  { keepsUrl: true, keepsOldMode: true, more, correct },
+);

@@ -113,5 +113,5 @@ function more(release) {
 await testRelease(
   '0.6.0',
   { 'list: own end': false, 'list: shared namespace': true },
-  { keepsUrl: true, afterInit, more },
+  { keepsUrl: true, keepsOldMode: true, afterInit, more },
 );

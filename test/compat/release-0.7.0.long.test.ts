@@ -130,5 +130,5 @@ function more(release) {
 await testRelease(
   '0.7.0',
   { 'base: a label': false, 'changes: a new object': false },
-  { keepsUrl: true, afterInit: addProjects, more },
+  { keepsUrl: true, keepsOldMode: true, afterInit: addProjects, more },
 );

@@ -58,5 +58,5 @@ function more(release) {
 await testRelease(
   '0.8.0',
   { 'suspended: it was resumed': false, 'changes: a new label': false },
-  { keepsUrl: true, afterInit: addProjects, more },
+  { keepsUrl: true, keepsOldMode: true, afterInit: addProjects, more },
 );

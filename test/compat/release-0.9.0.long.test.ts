@@ -56,4 +56,8 @@ function more(release) {
   });
 }
 
-await testRelease('0.9.0', { '1.38: isMask': false }, { keepsUrl: true, afterInit: addProjects, more });
+await testRelease(
+  '0.9.0',
+  { '1.38: isMask': false },
+  { keepsUrl: true, keepsOldMode: true, afterInit: addProjects, more },
+);

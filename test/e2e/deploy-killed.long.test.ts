@@ -197,7 +197,7 @@ it.each([
     { context: 'prod' },
     /"rules":\["old-violations"\].*KEYS:<key>.*url: https:..postern.a.workers.dev.*context: prod/,
   ],
-  ['Workers, without a context', cloudflare, {}, /mutateFirst: true.*prefilter: true.*trial.*url: .t0ken/],
+  ['Workers, without a context', cloudflare, {}, /trial.*failClosedWithoutProof: true.*url: .t0ken/],
   ['Lambda', aws, { isLambda: true, context: 'prod' }, /"keys":"<key>".*url: https:..a.lambda-url/],
   ['Lambda, whose stack then fails', (step) => aws(step, true), { isLambda: true }, /url: .t0ken/],
 ])('on %s, the next run gives what an undisturbed one gives', async (_, model, request, pattern) => {
@@ -245,18 +245,18 @@ const ALERT_40 = 'write EPROTO 00:error:0A000410:SSL routines:ssl3_read_bytes:ss
 
 it('a first deployment ends with what an outage does, and with the plan that it needs', async () => {
   expect(await newAccount().run()).toMatch(
-    /still refuse violators.*\nwarning: postern needs the Workers Paid plan.*\n$/,
+    /by default refuses what a policy with `failurePolicy: Fail` would deny.*\nwarning: postern needs the Workers Paid plan.*\n$/,
   );
 });
 
-it('an existing project keeps its settings and its records, and is told how to change both', async () => {
+it('an existing project keeps its settings and its records, and is told where to look for both', async () => {
   const { state, run } = newAccount();
   await run();
-  const settings = textOf('examples/postern.yaml').replace('prefilter: true\n', '');
+  const settings = `${textOf('examples/postern.yaml')}prefilter: false\n`;
   fs.writeFileSync('examples/postern.yaml', settings);
   state.rules = [];
 
-  expect(await run()).toMatch(/no lifecycle rule.*lifecycle add.*admits violators.*set `prefilter: true`/s);
+  expect(await run()).toMatch(/no lifecycle rule.*lifecycle add.*`postern status` says it for each cluster/s);
   expect([textOf('examples/postern.yaml'), state.rules]).toEqual([settings, []]);
 });
 

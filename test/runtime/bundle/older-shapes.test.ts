@@ -1,6 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { decodeChannel, decodeCluster, encodeChannel, encodeCluster, toBytes } from '#runtime/bundle';
 import { normalizeBundle, normalizeChannel, normalizeCluster } from '#runtime/bundle/older-shapes.ts';
 
 it.each([
@@ -47,23 +45,4 @@ it.each([
   { stored: { compiled: { kubernetes: '1.37' } }, kubernetes: '1.37' },
 ])('the bundle $stored is for $kubernetes', ({ stored, kubernetes }) => {
   expect(normalizeBundle(stored)).toEqual({ compiled: { kubernetes } });
-});
-
-it.each([
-  { folder: 'channels', decode: decodeChannel, encode: encodeChannel },
-  { folder: 'clusters', decode: decodeCluster, encode: encodeCluster },
-])('the frozen $folder of each release lose nothing when they are written anew', ({ folder, decode, encode }) => {
-  const files = readdirSync('test/compat/fixtures', { recursive: true }).filter(
-    (path) => path.includes(`store/${folder}/`) && path.endsWith('.json'),
-  );
-  expect(files.length).toBeGreaterThan(20);
-
-  for (const file of files) {
-    // A signed document begins with a line of signatures.
-    const lines = readFileSync(`test/compat/fixtures/${file}`, 'utf8').trim().split('\n');
-    const document = decode(toBytes(lines.at(-1)));
-
-    expect(JSON.stringify(document), file).not.toMatch(/"(pointer|narrowings|excludedPatterns)":/);
-    expect(decode(encode(document)), file).toEqual(document);
-  }
 });

@@ -15,7 +15,7 @@ const NEWER = [...PLAIN, exception('legacy', { mutations: ['mark'], expires: '20
 const channelFormatOf = ({ bundleFormat = 3 }) => bundleFormat;
 
 async function fleetWith(formats, joining = {}) {
-  const fleet = await exportedFleet();
+  const fleet = await exportedFleet({ prod: { failClosed: false, prefilter: false } });
   const { world, out } = fleet;
   await fleet.join(joining);
   await fleet.sync([...PLAIN, policy('deleted')]);
