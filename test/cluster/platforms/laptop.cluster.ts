@@ -1,7 +1,7 @@
 /** A function on the user's machine, and a real API server that has to reach it. */
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { commandBlocks } from '../../support/documentation.ts';
+import { commandBlocks, readPage } from '../../support/documentation.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { type ClusterAccess, freePort } from '../harness/cluster.ts';
 import { openShell } from '../harness/project.ts';
@@ -12,6 +12,9 @@ beforeAll(async () => {
   cluster = await borrowCluster();
 });
 afterAll(() => cluster?.stop());
+
+/** What `npm run dev` runs after its build, as if it was typed in the test's folder. */
+const DEV = `env -C ${resolve('.')} INIT_CWD="$PWD" node scripts/run.mjs scripts/dev/dev.ts`;
 
 /** Makes `localhost` a name that only the API server resolves, as `host.minikube.internal` is. */
 const WITHOUT_LOCALHOST = `const dns = require('node:dns');
@@ -27,22 +30,47 @@ async function openLaptop(host) {
   return { ...shell, stopFunction: await shell.start('postern serve') };
 }
 
-it('kubectl takes the webhooks of `serve -f`, and the cluster then denies and patches', async () => {
+it.each([
+  ['the Node server', 'postern serve -f examples/policies'],
+  ['the Worker', `${DEV} examples/policies`],
+  ['the Lambda handler', `${DEV} examples/policies --lambda`],
+])('kubectl takes the webhooks for %s, and the cluster then denies, patches and follows an edit', async (_, server) => {
   const shell = await openShell({ dev: cluster });
   const url = `https://127.0.0.1:${await freePort()}`;
   const [serve, apply, violate, remove] = commandBlocks('docs/deploy/local.md').flatMap(({ lines }) =>
     lines.map((line) => line.replace('$CONTEXT', 'dev').replace('$URL', url)),
   );
   await shell.run(`cp -r ${resolve('examples')} .`);
-  await shell.start(serve);
+  await shell.start(serve.replace('npm run dev --', server));
 
-  await soon(() => shell.run(apply));
+  await soon(async () => expect(await shell.run(apply)).toContain('/postern-dev'));
   await soon(async () => expect(await shell.run(violate, 1)).toContain('the host network is not allowed'));
   const create = 'kubectl --context dev apply -f examples/pod.yaml --dry-run=server -o yaml';
   await soon(async () => expect(await shell.run(create)).toContain('team: unknown'));
 
+  await shell.run('sed -i "s/is not allowed/is forbidden/" examples/policies/no-host-network.yaml');
+  await soon(async () => expect(await shell.run(violate, 1)).toContain('the host network is forbidden'));
+
   await shell.run(remove);
   await soon(() => shell.run(violate));
+});
+
+it('the steps in the README of examples/fleet end with a cluster that enforces its limit', async () => {
+  const shell = await openShell({ dev: cluster });
+  const page = 'examples/fleet/README.md';
+  const [, init, add, serve, sync] = commandBlocks(page).map(({ lines }) => lines.join('\n'));
+  const [, clusters] = /^```yaml\n(.*?)^```/ms.exec(readPage(page));
+  await shell.run(
+    `cp -r ${resolve('examples/fleet')} example; cd example; URL=https://127.0.0.1:${await freePort()}\n${init}`,
+  );
+  shell.cwd += '/fleet';
+  await shell.run(`cat >> postern.yaml <<'EOF'\n${clusters}EOF\n${add}`);
+  await shell.start(serve);
+
+  expect(await shell.run(sync)).toContain('enforcing revision 1');
+
+  const create = 'kubectl --context dev create deployment web --image=app:1 --replicas=4 --dry-run=server';
+  await soon(async () => expect(await shell.run(create, 1)).toContain('at most 3 replicas'));
 });
 
 it('kubectl takes the manifests of `check -o yaml`', async () => {

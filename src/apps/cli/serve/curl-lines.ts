@@ -25,3 +25,8 @@ export function curlLines(url: string, { built }: Pick<Io, 'built'>): string {
   });
   return blocks.join('');
 }
+
+/** Turns the URL of a server that listens on all addresses into one that this machine can call. */
+export function onLoopback(url: string): string {
+  return url.replace(/\[::\]|(?<=\/)0\.0\.0\.0/, '127.0.0.1');
+}
