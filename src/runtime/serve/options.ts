@@ -33,6 +33,8 @@ export interface AppOptions {
   readonly maxBodyBytes?: number;
   /** Writes to the store what policies denied, warned of or audited, and what could not be decided. Off by default. */
   readonly keepsViolations?: boolean;
+  /** Puts the requester's name into the log line of a review. Off by default, because names are personal data. */
+  readonly logsUsers?: boolean;
 }
 
 /** The default of `POSTERN_REFRESH_SECONDS`: how old the state of a cluster may be. */

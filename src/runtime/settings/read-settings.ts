@@ -5,7 +5,14 @@ import { readVariableText, SettingError } from './variables.ts';
 
 type Settings = Pick<
   AppOptions,
-  'clusters' | 'statusTokens' | 'refreshSeconds' | 'maxStaleSeconds' | 'maxBodyBytes' | 'keepsViolations' | 'log'
+  | 'clusters'
+  | 'statusTokens'
+  | 'refreshSeconds'
+  | 'maxStaleSeconds'
+  | 'maxBodyBytes'
+  | 'keepsViolations'
+  | 'logsUsers'
+  | 'log'
 >;
 
 /**
@@ -15,6 +22,7 @@ type Settings = Pick<
  * | `POSTERN_STATUS_TOKENS` | `sha256-<hex>` digests, separated by commas, of tokens for `/status` and `/metrics` |
  * | `POSTERN_REFRESH_SECONDS`, `POSTERN_MAX_STALE_SECONDS`, `POSTERN_MAX_BODY_BYTES` | numbers |
  * | `POSTERN_VIOLATIONS` | `true` keeps violations in the store |
+ * | `POSTERN_LOG_USERS` | `true` logs the name of each review's requester |
  * | `POSTERN_LOG_LEVEL`, `POSTERN_LOG_SAMPLE` | which reviews `log` passes on to `write` |
  *
  * Throws when one cannot be read: a server must not start with half of its settings.
@@ -36,15 +44,18 @@ export function readSettings(variables: object, write: Log = writeToConsole): Se
     if (!(value > 0 && value < Number.POSITIVE_INFINITY)) throw new SettingError(`${name} must be a number above 0`);
     return { [key]: value } as { readonly [key in K]?: number };
   };
-  const violations = text('POSTERN_VIOLATIONS');
-  if (!['', 'true', 'false'].includes(violations)) throw new SettingError('POSTERN_VIOLATIONS must be true or false');
+  const isOn = (name: string): boolean => {
+    if (!['', 'true', 'false'].includes(text(name))) throw new SettingError(`${name} must be true or false`);
+    return text(name) === 'true';
+  };
   return {
     clusters: list('POSTERN_CLUSTERS', isName, 'names of clusters'),
     statusTokens: list('POSTERN_STATUS_TOKENS', isDigest, '`sha256-<hex>` digests of tokens'),
     ...number('POSTERN_REFRESH_SECONDS', 'refreshSeconds'),
     ...number('POSTERN_MAX_STALE_SECONDS', 'maxStaleSeconds'),
     ...number('POSTERN_MAX_BODY_BYTES', 'maxBodyBytes'),
-    ...(violations === 'true' ? { keepsViolations: true } : {}),
+    ...(isOn('POSTERN_VIOLATIONS') && { keepsViolations: true }),
+    ...(isOn('POSTERN_LOG_USERS') && { logsUsers: true }),
     log: readLog(variables, write),
   };
 }

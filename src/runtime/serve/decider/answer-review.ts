@@ -94,7 +94,7 @@ export async function answerReview(input: AnswerInput): Promise<ReviewAnswer> {
 
   const { request } = review;
   const question = { engine, phase, work, source, images, onNeeds, request, access: carriedAccess?.(request) };
-  const requester = input.listsMatches && { username: request.userInfo.username };
+  const requester = { username: request.userInfo.username };
   if (!bySnapshot) {
     const decided = await decide(question);
     const isRepair = input.routings && !input.failsOpen && restoresPermissions(request, 'live', input.routings);

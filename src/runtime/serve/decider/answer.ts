@@ -45,7 +45,7 @@ export interface AnswerDetails {
   readonly subject?: ReviewSubject;
   /** Names of the policies that matched, if the task asks for them. */
   readonly matched?: readonly string[];
-  /** Set with `matched`, so that records can leave this name out. It must not be logged. */
+  /** The requester. Records must leave this name out, and the log has it only with `logsUsers`. */
   readonly username?: string | undefined;
   /** Set when a newer snapshot could change the answer. */
   readonly snapshotUse?: SnapshotUse;

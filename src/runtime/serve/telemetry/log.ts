@@ -76,6 +76,8 @@ export interface ReviewLogRecord extends Partial<ReviewSubject>, TraceIds {
   readonly phase: string;
   readonly entry?: string;
   readonly result: string;
+  /** The requester's name. Only with `POSTERN_LOG_USERS`. */
+  readonly user?: string;
   readonly routing?: string;
   readonly revision?: number;
   readonly digest?: string;

@@ -13,7 +13,7 @@ import { parseTraceParent } from './trace-parent.ts';
 
 /** Counts and logs one review, and collects its violations. A call that was refused with 404 is left out. */
 export function recordReview(instance: Instance, review: WebhookCall, answer: ReviewResult): void {
-  const { clusters, expectedClusters, metrics, violations, log, now } = instance;
+  const { clusters, expectedClusters, metrics, violations, log, logsUsers, now } = instance;
   const { cluster, phase, entry, routing, arrivedAt, waits } = review;
   const { kind, subject, matched = [], served, username } = answer;
   const rejection = rejectionIn(answer);
@@ -39,6 +39,7 @@ export function recordReview(instance: Instance, review: WebhookCall, answer: Re
     ...(rejection ? { code: rejection.code, message: rejection.message } : {}),
     ...(answer.isOverloaded && { overloaded: answer.isOverloaded }),
     ...subject,
+    ...(logsUsers && username ? { user: username } : {}),
     seconds,
   } as const;
   const line = waits.addedTo(record);
