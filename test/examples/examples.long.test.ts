@@ -24,6 +24,15 @@ it('the fleet passes its tests, and has a plan without a cluster or a key', asyn
   expect(runIn(folder, 'postern test; postern lint -o json')).toMatch(/5 passed, 0 failed[\s\S]*"diagnostics": \[\]/);
 });
 
+it("the fleet's tests go on passing beside shipped policies that deny", () => {
+  const folder = temporaryFolder('fleet');
+  cpSync('examples/fleet', folder, { recursive: true });
+
+  runIn(folder, 'postern add replicas resource-limits --deny');
+
+  expect(runIn(folder, 'postern test policies/test')).toContain('5 passed, 0 failed');
+});
+
 it('the Hono app answers as its README shows, and refuses what is no manifest', async () => {
   const page = 'examples/hono-app/README.md';
   const start = commandBlocks(page)[0].lines.at(-1);
@@ -32,9 +41,12 @@ it('the Hono app answers as its README shows, and refuses what is no manifest', 
   const [address] = /http:\S+/.exec(String(await once(server.stdout, 'data')));
 
   const run = (script) => `${runIn('.', script.replace('http://127.0.0.1:3000', address))}\n`;
-  expect(await runExamples(page, { run })).toBe(1);
+  expect(await runExamples(page, { run })).toBe(2);
 
   const statusOf = async (body) => (await fetch(`${address}/manifests`, { method: 'POST', body })).status;
   const pod = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: {} });
   expect([await statusOf(pod), await statusOf('{}'), await statusOf('{')]).toEqual([200, 400, 400]);
+
+  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec: { template: {} } };
+  expect(await statusOf(JSON.stringify(deployment))).toBe(200);
 });

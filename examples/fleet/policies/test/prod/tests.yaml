@@ -1,4 +1,5 @@
-policies: [../..]
+# Only these files, so that the tests hold whatever other policies the project gets.
+policies: [../../max-replicas, ../../exceptions/load-test.yaml]
 cluster: env=prod
 tests:
 - name: twenty replicas pass
