@@ -8,7 +8,13 @@ const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: HOUR
 export function durationOf<Name extends string>(args: Arguments<Name>, flag: NoInfer<Name>): number | undefined {
   const text = args.text(flag);
   if (text === undefined) return undefined;
+  const duration = parseDuration(text);
+  if (duration === undefined) throw new InputError(`--${flag} must be a time like 30d, 12h or 90m, not \`${text}\``);
+  return duration;
+}
+
+/** The milliseconds of such a text; `undefined` for any other. */
+export function parseDuration(text: string): number | undefined {
   const [, count, unit = ''] = /^([1-9]\d{0,4})([smhd])$/.exec(text) ?? [];
-  if (count === undefined) throw new InputError(`--${flag} must be a time like 30d, 12h or 90m, not \`${text}\``);
-  return Number(count) * (UNIT_MS[unit] ?? 0);
+  return count === undefined ? undefined : Number(count) * (UNIT_MS[unit] ?? 0);
 }

@@ -68,7 +68,7 @@ export function reportPage(
 <body>
 <header>
 <h1>What the policies objected to</h1>
-<p>${days.from} to ${days.to}: ${groupedPlural(reviews, 'request')} in ${groupedPlural(clusters.length, 'cluster')}</p>
+<p>${days.from} to ${days.to} (UTC): ${groupedPlural(reviews, 'request')} in ${groupedPlural(clusters.length, 'cluster')}</p>
 </header>
 <main>
 <dl class="sums">${sums}</dl>

@@ -24,6 +24,8 @@ const FILES_AT_ONCE = 24;
 export interface Period {
   /** Milliseconds since the epoch. The hour of `since` counts whole. */
   readonly since: number;
+  /** The day of this time is the last one, and counts whole. By default it is `now`. */
+  readonly until?: number;
   readonly now: number;
   readonly onProgress: (text: string) => void;
 }
@@ -42,9 +44,9 @@ export interface RecordedDay {
 const NOTHING_READ = { addedFiles: 0, unreadable: 0, isChanged: false };
 
 /** The days in UTC, as `2026-12-17`, the oldest first. */
-export function daysOf({ since, now }: Pick<Period, 'since' | 'now'>): readonly string[] {
+export function daysOf({ since, now, until = now }: Pick<Period, 'since' | 'until' | 'now'>): readonly string[] {
   const days: string[] = [];
-  for (let time = Math.floor(since / DAY_MS) * DAY_MS; time <= now; time += DAY_MS)
+  for (let time = Math.floor(since / DAY_MS) * DAY_MS; time <= until; time += DAY_MS)
     days.push(new Date(time).toISOString().slice(0, 10));
   return days;
 }

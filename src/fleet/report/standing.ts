@@ -96,6 +96,7 @@ export function standingOf(
   all: readonly FilteredAudit[],
   infos: ReadonlyMap<string, PolicyInfo>,
   from: string,
+  to?: string,
 ): Standing {
   const [owners, checks] = [new Map<string, Results>(), new Map<string, Map<string, Results>>()];
   const clusters = all.map(({ cluster, state, problem, audit, findings, ownerOf }): StandingCluster => {
@@ -125,7 +126,7 @@ export function standingOf(
     byCheck: by(({ policy, check }) => [check === '' ? policy : `${policy}/${check}`]),
     bySeverity: by(({ policy }) => [infos.get(policy)?.severity ?? '']),
     byControl: by(({ policy, check }) => controlsOf(infos.get(policy), check)),
-    trend: trendOf(all, from),
+    trend: trendOf(all, from, to),
     ...shadowOf(all),
   };
 }
@@ -173,11 +174,11 @@ function summed(counts: readonly ResultCount[]): readonly ResultCount[] {
   return sums.sort((a, b) => violationsIn(b.results) - violationsIn(a.results) || order(a.name, b.name));
 }
 
-function trendOf(all: readonly FilteredAudit[], from: string): readonly TrendDay[] {
+function trendOf(all: readonly FilteredAudit[], from: string, to: string | undefined): readonly TrendDay[] {
   const days = all.flatMap(({ audit, isKept }) => {
     const kept = audit?.history.namespaces.map(isKept) ?? [];
     return (audit?.history.days ?? [])
-      .filter(({ day }) => day >= from)
+      .filter(({ day }) => day >= from && (to === undefined || day <= to))
       .map(({ day, isComplete, counts }) => ({
         day,
         isComplete,

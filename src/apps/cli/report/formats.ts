@@ -15,6 +15,7 @@ import {
 } from '#fleet/report';
 import { csvText, findingTable, violationTable } from '#fleet/report/store.ts';
 import { violationsAsOpenReports } from './open-reports.ts';
+import { periodText } from './period.ts';
 import { printRequests } from './requests-text.ts';
 import { standingText } from './standing-text.ts';
 
@@ -48,6 +49,8 @@ interface ReportFormat {
   readonly needsInfos?: true;
   /** The output has the notes in it. For other formats, they go to standard error. */
   readonly includesNotes?: true;
+  /** The output has no place for the first and the last day. If the user has chosen them, they go to standard error. */
+  readonly lacksPeriod?: true;
   /** It exits with 0 also when an audit is missing: the metrics say so themselves, and a job must go on to publish them. */
   readonly neverFails?: true;
 }
@@ -59,14 +62,16 @@ export const REPORT_FORMATS: Readonly<Record<string, ReportFormat>> = {
   text: TEXT,
   json: { print: printJson },
   html: { print: printPage },
-  csv: { print: printCsv },
+  csv: { print: printCsv, lacksPeriod: true },
   openreports: {
     print: ({ summary, audits, infos, now }, io) => io.out(violationsAsOpenReports(summary, audits, infos, iso(now))),
     needsInfos: true,
+    lacksPeriod: true,
   },
   prometheus: {
     print: ({ summary, audits, infos }, io) => io.out(prometheusText(audits, summary.objects, infos)),
     needsInfos: true,
+    lacksPeriod: true,
     neverFails: true,
   },
 };
@@ -83,14 +88,15 @@ export function nativeNote(native: readonly string[]): string {
 }
 
 function printText({ summary, hasRequests, days, standing, audits, isFiltered, now }: Report, io: Io): void {
-  const period = `${days.from} to ${days.to}`;
+  const period = periodText(days);
   if (hasRequests) printRequests(summary, period, io);
   else io.out(`${period}: no request is recorded (POSTERN_VIOLATIONS)\n`);
   if (standing) io.out(`\n${standingText(standing, isFiltered ? standingRows(audits) : [], now)}`);
 }
 
-function printJson({ summary, native, standing, audits }: Report, io: Io): void {
+function printJson({ summary, days, native, standing, audits }: Report, io: Io): void {
   const whole = {
+    period: { ...days, timeZone: 'UTC' },
     ...summary,
     ...(native.length > 0 && { native }),
     ...(standing && { standing: { ...standing, findings: standingRows(audits) } }),

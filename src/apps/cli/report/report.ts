@@ -2,7 +2,7 @@
 
 import { type ExitCode, type Io, oneLine, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { plural, WEEK_MS } from '#engine/values';
+import { plural } from '#engine/values';
 import { type ClusterAudit, deliverFix, iso, nativePolicies, readAudits, readExemptions } from '#fleet/operations';
 import { isAddress, openProjectStore, type Project } from '#fleet/project';
 import { exemptionList, lacksAudits, selected, standingNotes, standingOf, summaryOf } from '#fleet/report';
@@ -14,6 +14,7 @@ import { defineVerb, type Verb } from '../verb.ts';
 import { nativeNote, REPORT_FORMATS, reportFormat } from './formats.ts';
 import { EXEMPTION_FORMATS, listExemptions } from './list-exemptions.ts';
 import { requireOwners, unknownNamespaces } from './mistyped-filters.ts';
+import { periodText, readReportPeriod } from './period.ts';
 import { policyInfos } from './policy-infos.ts';
 import { rollUp, rollupAdvice } from './roll-up.ts';
 
@@ -37,7 +38,8 @@ export const report: Verb = defineVerb({
       many: true,
       help: 'only the namespaces of this owner, in audited clusters; can be repeated',
     },
-    since: { value: 'time', help: 'how far to go back: 30d, 12h; default 7d' },
+    since: { value: 'time', help: 'how far to go back, or the first day in UTC: 30d, 12h, 2027-01-01; default 7d' },
+    until: { value: 'date', help: 'the last day in UTC, like 2027-01-31; default today' },
     output: {
       short: 'o',
       value: 'format',
@@ -53,11 +55,12 @@ export const report: Verb = defineVerb({
       help: 'with --roll-up: write nothing, and say whether one is due; if not, the standard output is empty',
     },
   },
-  usualFlags: ['cluster', 'namespace', 'owner', 'since', 'exemptions', 'output', 'project'],
+  usualFlags: ['cluster', 'namespace', 'owner', 'since', 'until', 'exemptions', 'output', 'project'],
   examples: [
     ['postern report', 'who breaks the rules?'],
     ['postern report --owner checkout', 'what does this team have to fix?'],
     ['postern report --exemptions -o csv > exemptions.csv', 'who is exempt from what?'],
+    ['postern report --since 2027-01-04 --until 2027-01-04', 'one day'],
     ['postern report --since 30d -o html > report.html', 'a page with charts'],
     ['postern report --cluster prod -o openreports | kubectl apply -f -', 'for the dashboards of a cluster'],
   ],
@@ -69,13 +72,13 @@ export const report: Verb = defineVerb({
     const age = durationOf(args, 'prune');
     if (age !== undefined) return prune(project, now - age, io);
 
-    const since = now - (durationOf(args, 'since') ?? WEEK_MS);
+    const { since, until, days } = readReportPeriod(args, now);
     const names = args.texts('cluster');
     const store = await openProjectStore(project, io);
     if (args.given('roll-up')) return rollUp(store, { names, since, isDryRun: args.given('dry-run') }, io);
 
     const output = args.text('output') ?? 'text';
-    const period = { names, since, now, onProgress: io.progress, onUncached: rollupAdvice(io) };
+    const period = { names, since, until, now, onProgress: io.progress, onUncached: rollupAdvice(io) };
     const declared = Object.keys(project.clusters);
     const isForExcel = args.given('excel');
     if (args.given('exemptions') && output !== 'html')
@@ -94,7 +97,7 @@ export const report: Verb = defineVerb({
       throw new InputError(`no cluster is audited: ${adviseOnAudits(project, audits)}`);
     if (found.length === 0 && !isAudited && !args.given('exemptions'))
       throw new InputError(
-        `the store has nothing since ${iso(since).slice(0, 16)}Z; ${adviseOnRecords(project)}. For stored objects, run \`postern check --all\`, or ${adviseOnAudits(project, audits)}`,
+        `the store has nothing ${args.given('until') ? `from ${periodText(days)}` : `since ${iso(since).slice(0, 16)}Z`}; ${adviseOnRecords(project)}. For stored objects, run \`postern check --all\`, or ${adviseOnAudits(project, audits)}`,
       );
     requireOwners(filter.owners, audits);
     const byName = new Map(audits.map((one) => [one.cluster, one]));
@@ -102,14 +105,15 @@ export const report: Verb = defineVerb({
       (byName.get(cluster) ?? selected({ cluster, state: 'off' }, filter)).isKept(namespace),
     );
     for (const line of unknownNamespaces(filter.namespaces, audits, summary)) io.err(line);
-    const days = { from: iso(since).slice(0, 10), to: iso(now).slice(0, 10) };
     const infos = isAudited || format.needsInfos ? await policyInfos(project, io) : new Map();
-    const standing = isAudited ? standingOf(audits, infos, days.from) : undefined;
+    const standing = isAudited ? standingOf(audits, infos, days.from, days.to) : undefined;
     const isFiltered = filter.namespaces.length + filter.owners.length > 0;
     // A page for one team must not show the exemptions of the others.
     const hasList = output === 'html' && !isFiltered;
     const exemptions = hasList ? exemptionList(await readExemptions(store, names, now, declared), found) : undefined;
     const [hasRequests, wantsFindings] = [found.length > 0, args.given('findings')];
+    if (format.lacksPeriod && (args.given('since') || args.given('until')))
+      io.err(`requests from ${periodText(days)}\n`);
     format.print(
       {
         now,
@@ -152,7 +156,7 @@ function adviseOnRecords({ keepRecords }: Project): string {
     : 'the function keeps violations if POSTERN_VIOLATIONS is true';
 }
 
-const NOT_FOR_ROLLUPS = ['prune', 'namespace', 'owner', 'output', 'exemptions'] as const;
+const NOT_FOR_ROLLUPS = ['prune', 'until', 'namespace', 'owner', 'output', 'exemptions'] as const;
 const NOT_FOR_EXEMPTIONS = ['prune', 'namespace', 'owner', 'findings'] as const;
 
 type CheckedFlag = 'roll-up' | 'dry-run' | 'excel' | (typeof NOT_FOR_ROLLUPS | typeof NOT_FOR_EXEMPTIONS)[number];
@@ -160,6 +164,7 @@ type CheckedFlag = 'roll-up' | 'dry-run' | 'excel' | (typeof NOT_FOR_ROLLUPS | t
 /** Above all, `--prune 30d --dry-run` must not delete. */
 function refuseMixedFlags(args: Arguments<CheckedFlag>): void {
   if (args.given('dry-run') && !args.given('roll-up')) throw new InputError('--dry-run is only for --roll-up');
+  if (args.given('prune') && args.given('until')) throw new InputError('give only one of --prune and --until');
 
   const other = NOT_FOR_ROLLUPS.find((flag) => args.given(flag));
   if (args.given('roll-up') && other) throw new InputError(`give only one of --roll-up and --${other}`);

@@ -16,7 +16,7 @@ import {
 const MOST_ROWS = 15;
 const MOST_OBJECTS = 5;
 
-/** `period` is like `2027-01-01 to 2027-01-08`. */
+/** `period` is like `2027-01-01 to 2027-01-08 (UTC)`. */
 export function printRequests(summary: Summary, period: string, io: Io): void {
   const { clusters, reviews, dropped, unreadable, unmatched } = summary;
   const { policies, byNamespace, byCluster, byDay } = countExceptedApart(summary);

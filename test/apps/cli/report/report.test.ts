@@ -83,7 +83,7 @@ async function report(...flags: readonly string[]): Promise<string> {
 }
 
 test('counts by policy, who would be hit by Deny, and what never matched', async () => {
-  expect(await report()).toBe(`2026-11-23 to 2026-11-30: 20 requests in 1 cluster
+  expect(await report()).toBe(`2026-11-23 to 2026-11-30 (UTC): 20 requests in 1 cluster
 
 POLICY      DENIED  WARNED  AUDITED  FAILED  OBJECTS
 latest-tag  0       6       0        0       2
@@ -208,4 +208,45 @@ test('a violation has the time of its last request of a day, and the text still 
 test('does not advise `audit: true` if that only waits for a sync', async () => {
   await writeFile(join(folder, 'postern.yaml'), 'store: store\nclusters: {prod: {audit: true}}\n');
   expect(await report('--findings', '-o', 'csv')).toContain('no cluster is audited: run `postern sync --no-publish`');
+});
+
+test.each([
+  ['--since 2026-11-29', '2026-11-29', '2026-11-30', 10],
+  ['--since 2026-11-28 --until 2026-11-28', '2026-11-28', '2026-11-28', 10],
+  ['--since 2026-10-01 --until 2026-11-29', '2026-10-01', '2026-11-29', 30],
+  ['--until 2026-10-07', '2026-10-01', '2026-10-07', 10],
+  ['--since 5d --until 2026-11-28', '2026-11-25', '2026-11-28', 10],
+  ['--until 2030-01-01', '2026-11-23', '2026-11-30', 20],
+])('%s covers %s to %s', async (line, from, to, reviews) => {
+  const flags = line.split(' ');
+
+  expect(JSON.parse(await report(...flags, '-o', 'json'))).toMatchObject({
+    period: { from, to, timeZone: 'UTC' },
+    reviews,
+  });
+  for (const format of ['text', 'html'])
+    expect(await report(...flags, '-o', format)).toContain(`${from} to ${to} (UTC): ${reviews} requests`);
+});
+
+test('a CSV has only the chosen days, and they are named beside it', async () => {
+  const { out, err } = await runPostern(['report', '--project', folder, '--until', '2026-11-28', '-o', 'csv']);
+
+  expect([out.includes('replicas'), out.includes('api')]).toEqual([true, false]);
+  expect(err).toContain('2026-11-22 to 2026-11-28 (UTC)');
+});
+
+test.each([
+  ['--since 2026-02-30', 'or a date like'],
+  ['--since 28.11.2026', 'or a date like'],
+  ['--until 1d', '--until must be a date'],
+  ['--since 2026-11-29 --until 2026-11-28', 'after its last day 2026-11-28'],
+  ['--since 2026-12-01', 'after its last day 2026-11-30'],
+  ['--until 2026-10-08', 'nothing from 2026-10-02 to 2026-10-08 (UTC)'],
+  ['--until 2026-11-28 --prune 1d', 'only one of --prune and --until'],
+  ['--until 2026-11-28 --roll-up', 'only one of --roll-up and --until'],
+])('%s is refused', async (line, message) => {
+  const printed = await report(...line.split(' '));
+
+  expect(printed).toMatch(/^2 /);
+  expect(printed).toContain(message);
 });
