@@ -83,7 +83,8 @@ it.each([
   await reportFormats({ sender: 7 });
   world.project.image = 'postern:2';
   expect((await sync(NEWER)).warnings).toContainEqual(held);
-  expect([await formats(), (await fleet.status()).state]).toEqual([[8, 3], 'failing']);
+  expect(await formats()).toEqual([8, 3]);
+  expect(await fleet.status()).toMatchObject({ state: 'pending', olderPods: expect.stringContaining('is older') });
   expect(await fleet.textOf('facts.yaml')).toContain('postern:2');
 
   await reportFormats({});
