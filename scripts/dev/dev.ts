@@ -16,7 +16,7 @@ import { InputError } from '#engine/diagnostics';
 import { newToken } from '#fleet/operations';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { createSigningKey, readSigningKey, signedStore } from '#runtime/bundle';
-import type { Listening } from '#runtime/serve/node';
+import type { Listening } from '#runtime/serve/node/listen.ts';
 import { startHttpsFront } from './https-front.ts';
 import { startLambda } from './lambda.ts';
 import type { LocalOptions } from './local-function.ts';

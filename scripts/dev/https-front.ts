@@ -3,7 +3,8 @@
  * so it passes on only the calls of clusters: Miniflare has routes of its own, which must stay on this machine.
  */
 import type { ListenAddress } from '#apps/cli/serve/listeners.ts';
-import { type Listening, listen, type Tls } from '#runtime/serve/node';
+import { listen, type Tls } from '#runtime/serve/node';
+import type { Listening } from '#runtime/serve/node/listen.ts';
 
 /** `origin` is that of the function. */
 export function startHttpsFront(origin: string, address: ListenAddress, tls: Tls): Promise<Listening> {
