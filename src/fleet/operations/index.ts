@@ -13,6 +13,7 @@ export { fetchBundle, type OpenBundle } from './bundles/bundles.ts';
 export { neededReissue } from './certificates/new-host.ts';
 export { beginRenewal, continueRenewal } from './certificates/renewal.ts';
 export type { Preparation } from './deliver/prepare.ts';
+export { END_SUSPENSION } from './diff/settings.ts';
 export { candidateText, existingChannel, iso, policiesOf, revisionIfKept, revisionOf } from './documents/channels.ts';
 export {
   changeCluster,

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { allNamesHint, type Io, markdownCell, oneLine, paint, plain, someOf, wrap } from '#authoring/output';
 import { plural } from '#engine/values';
-import { describeEnding, type SyncResult } from '#fleet/operations';
+import { describeEnding, END_SUSPENSION, type SyncResult } from '#fleet/operations';
 import { type Impact, impactMarkdown, impactText } from './impact-report.ts';
 import { candidateLines, moveLines } from './run-move.ts';
 import { describeClusterChanges, type Row, rowsOf } from './sync-rows.ts';
@@ -87,6 +87,7 @@ function highlightsOf({ clusters }: SyncResult): readonly string[] {
     return names.length > 0 ? [`${what} in ${someOf(names, 'clusters')}`] : [];
   };
   return [
+    ...highlight('the end of the suspension', ({ actions }) => actions.includes(END_SUSPENSION)),
     ...highlight('more Deny bindings', ({ denials }) => (denials?.gained ?? 0) > 0),
     ...highlight('fewer Deny bindings', ({ denials }) => (denials?.lost ?? 0) > 0),
   ];

@@ -111,6 +111,9 @@ type SettingName = keyof typeof SETTINGS;
 /** The line in a plan or a sync's report for fetching new credentials from the cluster. */
 export const RENEW_CREDENTIALS = 'renew the credentials for live facts';
 
+/** The line of a plan whose webhooks replace those that `postern suspend` has turned off. */
+export const END_SUSPENSION = 'end the suspension';
+
 /** Describes, for the plan, each setting that changes. For a new cluster, it says how that is connected. */
 export function settingChanges(target: ClusterTarget, present: PresentState): readonly SettingChange[] {
   const { request, document, connection, configurations } = target;
@@ -129,14 +132,14 @@ export function settingChanges(target: ClusterTarget, present: PresentState): re
 
   const losesPrefilter = (routing ?? old.connection).prefilter && !connection.prefilter;
   const effect = connection.failClosed ? 'refuses compliant requests' : 'admits violators';
-  const endsSuspension = present.exported && installed && isSuspended(installed) && !target.keepsWebhooks;
+  const endsSuspension = installed && isSuspended(installed) && !target.keepsWebhooks;
   return [
     ...tableChanges(old, next),
     ...(losesPrefilter ? [{ text: `an outage then ${effect} too` }] : []),
     ...rights,
     ...namespaceChanges(old, next),
     ...credentialChanges(target, before, old.connection),
-    ...(endsSuspension ? [{ text: 'end the suspension' }] : []),
+    ...(endsSuspension ? [{ text: END_SUSPENSION }] : []),
   ];
 }
 
