@@ -101,7 +101,9 @@ function judgeAudit(
 ): ClusterAudit {
   const views = channel && auditViews(name, cluster, channel);
   const withoutAudit = { cluster: name, ...(views?.shadow && { lacksShadow: true as const }) };
-  if (!found) return { ...withoutAudit, state: 'missing', problem: `it has no audit yet; ${LOGS}` };
+  const { auditExcludes, sender } = connectionOf(name, cluster);
+  const fix = sender ? LOGS : `it has no sender, so run \`postern facts push ${name}\``;
+  if (!found) return { ...withoutAudit, state: 'missing', problem: `it has no audit yet; ${fix}` };
   if (found instanceof Error) return { ...withoutAudit, state: 'unusable', problem: found.message };
 
   const isOfPresentView = isSameJson(found.view, views?.present);
@@ -113,8 +115,7 @@ function judgeAudit(
   const hasWholeShadow = keepsShadow && enforcedGaps.length === found.gaps.length;
   const withAudit = hasWholeShadow ? { cluster: name, audit } : { ...withoutAudit, audit };
 
-  const { auditExcludes } = connectionOf(name, cluster);
-  const problem = timeProblem(found, now) ?? changeSinceAudit(found, isOfPresentView, auditExcludes, now);
+  const problem = timeProblem(found, now, 'audit', fix) ?? changeSinceAudit(found, isOfPresentView, auditExcludes, now);
   if (problem !== undefined) return { ...withAudit, state: 'old', problem };
   if (isComplete(found.gaps)) return { ...withAudit, state: 'current' };
   return { ...withAudit, state: 'partial', problem: 'its audit lacks objects' };
@@ -138,9 +139,14 @@ function isSameJson(first: unknown, second: unknown): boolean {
 }
 
 /** Why an audit or an inventory says nothing about the present, by its time alone. */
-export function timeProblem({ time }: Pick<Audit, 'time'>, now: number, what = 'audit'): string | undefined {
+export function timeProblem(
+  { time }: Pick<Audit, 'time'>,
+  now: number,
+  what = 'audit',
+  fix: string = LOGS,
+): string | undefined {
   const ageMs = now - Date.parse(time);
-  if (ageMs > MAX_AGE_MS) return `its ${what} is ${age(time, now)} old; ${LOGS}`;
+  if (ageMs > MAX_AGE_MS) return `its ${what} is ${age(time, now)} old; ${fix}`;
   if (ageMs < -MAX_SKEW_MS)
     return `its ${what} is dated ${time}, in the future: set the clock of its node, or of this machine`;
   return undefined;

@@ -524,6 +524,13 @@ describe('a reader', () => {
     expect('audit' in found).toBe(state === 'old');
   });
 
+  it('advises a push for a cluster without a sender', async () => {
+    world.project.clusters.prod = { audit: true };
+    await world.sync([noLatest()]);
+
+    expect((await judged()).problem).toBe('it has no audit yet; it has no sender, so run `postern facts push prod`');
+  });
+
   it('fails when the store does not answer', async () => {
     world.unavailable.add(auditKey('prod'));
     await expect(judged()).rejects.toThrow('does not answer');
