@@ -9,12 +9,21 @@ export { type ClusterImpact, fleetImpact } from './audit/impact.ts';
 export { readInventory } from './audit/inventory.ts';
 export { inventoryReader } from './audit/inventory-reader.ts';
 export { type AuditState, type ClusterAudit, readAudits } from './audit/standing.ts';
+export { unlessLost } from './bundles/archive.ts';
 export { fetchBundle, type OpenBundle } from './bundles/bundles.ts';
 export { neededReissue } from './certificates/new-host.ts';
 export { beginRenewal, continueRenewal } from './certificates/renewal.ts';
 export type { Preparation } from './deliver/prepare.ts';
 export { END_SUSPENSION } from './diff/settings.ts';
-export { candidateText, existingChannel, iso, policiesOf, revisionIfKept, revisionOf } from './documents/channels.ts';
+export {
+  candidateText,
+  channelNames,
+  existingChannel,
+  iso,
+  policiesOf,
+  revisionIfKept,
+  revisionOf,
+} from './documents/channels.ts';
 export {
   changeCluster,
   clusterNames,
@@ -70,6 +79,8 @@ export { outdatedFilters } from './publish/outdated-filters.ts';
 export { signStore } from './publish/sign-store.ts';
 export { resumePolicy, type SuspensionResult, suspendPolicy } from './publish/suspend-policy.ts';
 export { planRoles, syncRoles } from './roles/roles.ts';
+export { changesBetween } from './rollout/changes.ts';
+export { formatChangesByPolicy } from './rollout/changes-by-policy.ts';
 export { bindingText } from './rollout/gains.ts';
 export { type HistoryEntry, readHistory, type UnreadableRevision } from './rollout/history.ts';
 export { noteReserve, readReserve } from './rollout/reserve.ts';

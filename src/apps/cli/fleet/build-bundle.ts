@@ -6,7 +6,7 @@ import { type Io, printDiagnostics, spanToFilePosition } from '#authoring/output
 import { printResults, runSuite } from '#authoring/testing';
 import { isDefinition, withClasses, withDefaultHelp } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
-import { plural } from '#engine/values';
+import { type JsonObject, plural } from '#engine/values';
 import { ignoredFiles, type Project } from '#fleet/project';
 import { type EncodedBundle, encodeBundle } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
@@ -58,9 +58,18 @@ export async function buildBundle(
   }
   const policies = compiled.validating.length + compiled.mutating.length;
   say(`${plural(policies, 'policy')}, ${plural(suite.results.length, 'test')} passed\n`);
-  // Only reports need the classes, and a bundle that has them needs a function of format 8.
-  const hasReports = Object.values(project.clusters).some(({ reports }) => reports);
-  const published = withDefaultHelp(hasReports ? withClasses(compiled, objects) : compiled, project.help);
+  const published = asPublished(project, compiled, objects);
   const emptyParams = faults.filter(({ code }) => code === emptyShippedParam.code).map(({ message }) => message);
   return { compiled: published, bundle: await encodeBundle({ compiled: published, source }), emptyParams };
+}
+
+/** Adds to the policies what a bundle of this project has besides. `objects` are those of the policies' files. */
+export function asPublished(
+  project: Project,
+  compiled: CompiledPolicies,
+  objects: readonly JsonObject[],
+): CompiledPolicies {
+  // Only reports need the classes, and a bundle that has them needs a function of format 8.
+  const hasReports = Object.values(project.clusters).some(({ reports }) => reports);
+  return withDefaultHelp(hasReports ? withClasses(compiled, objects) : compiled, project.help);
 }

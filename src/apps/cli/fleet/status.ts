@@ -21,14 +21,15 @@ import {
 } from '#fleet/report/status-words.ts';
 import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
+import { findUnpublished, type UnpublishedFiles } from './unpublished.ts';
 
 export const status: Verb = defineVerb({
   name: 'status',
   usage: '[flags]',
   description: [
     'Lists the channels and probes each cluster through its API server. A cluster is enforcing a revision, pending, failing, or',
-    'not verified, when neither this machine nor a sender can probe it. It also names exceptions that end within two weeks. Exit code 1: a cluster',
-    'is pending or failing, the function is down, facts are stale, a sender is silent, or the store is empty.',
+    'not verified, when neither this machine nor a sender can probe it. It also names exceptions that end within two weeks,',
+    'and the changes in the policy files that are not published. Exit code 1: a cluster is pending or failing, the function is down, facts are stale, a sender is silent, or the store is empty.',
     '3: a cluster that `sync` reaches directly could not be probed.',
   ].join(' '),
   flags: {
@@ -46,8 +47,12 @@ export const status: Verb = defineVerb({
     const project = await readChosenProject(args);
     const fleet = await openFleet(project, io);
     const found = await fleetStatus(fleet, !args.given('no-probe'));
-    if (args.text('output') === 'json') io.out(`${JSON.stringify(found, null, 2)}\n`);
-    else await print(found, fleet, args.text('output') === 'wide', io);
+    const unpublished = await findUnpublished(fleet, found, io);
+    if (args.text('output') === 'json') io.out(`${JSON.stringify({ ...found, unpublished }, null, 2)}\n`);
+    else {
+      await print(found, fleet, args.text('output') === 'wide', io);
+      if (unpublished) printUnpublished(unpublished, io);
+    }
     if (found.undecided) return 3;
     return found.healthy ? 0 : 1;
   },
@@ -92,6 +97,10 @@ async function print(found: FleetStatus, fleet: Fleet, isWide: boolean, io: Io):
   ];
   const hint = allNamesHint(notes, 'postern status -o json');
   if (notes.length > 0) io.out(`\n${[...notes, ...hint].map(oneLine).join('\n')}\n`);
+}
+
+function printUnpublished({ summary, changes }: UnpublishedFiles, io: Io): void {
+  io.out(`\n${oneLine(summary)}\n${changes.map((change) => `  ${oneLine(change)}\n`).join('')}`);
 }
 
 type Cluster = FleetStatus['clusters'][number];

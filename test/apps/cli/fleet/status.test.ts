@@ -1,4 +1,4 @@
-/** The exit code of `postern status` on a machine that reaches no cluster. */
+/** `postern status` on a machine that reaches no cluster. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -43,4 +43,19 @@ it.each([
   ['another cluster is pending', { clusters: { prod: {}, dev: {} } }, [], 1],
 ])('when %s', async (_, settings, flags, code) => {
   expect(await status(settings, ...flags)).toMatchObject({ code, out: expect.stringContaining('not verified') });
+});
+
+const listOf = (...items) => JSON.stringify({ apiVersion: 'v1', kind: 'List', items: items.flat() });
+
+it.each([
+  ['a new policy', listOf(policy('maps'), policy('more')), /files differ from revision 1 of stable; .*\n {2}.*more/],
+  ['a file that is not YAML', 'kind: [oops', /cannot be compared .* there is an error in \S*all\.yaml/],
+  ['nothing for the published policies', `# A comment\n${listOf(policy('maps'))}`, /^(?!.*policy files)/s],
+])('names %s, beside the clusters and with the same exit code', async (_, text, expected) => {
+  const policies = temporaryFolder('policies');
+  await writeFile(join(policies, 'all.yaml'), text);
+  const { code, out } = await status({ policies: [policies] }, '--no-probe');
+
+  expect(out).toMatch(expected);
+  expect([code, out]).toEqual([0, expect.stringContaining('not verified')]);
 });
