@@ -79,6 +79,7 @@ function reviewRequest({ raw: _, request: whole, ...test }) {
   return request(review ? { ...test, object: review } : test);
 }
 
+/** Kubernetes reads YAML 1.1, where a bare `yes` is a boolean. */
 function yaml(object) {
-  return stringify(object, { indentSeq: false, lineWidth: 0, aliasDuplicateObjects: false });
+  return stringify(object, { compat: 'yaml-1.1', indentSeq: false, lineWidth: 0, aliasDuplicateObjects: false });
 }

@@ -40,9 +40,13 @@ export interface Decided {
   readonly auditAnnotations: Readonly<Record<string, string>>;
   /** What the mutating policies changed, if the request is allowed. */
   readonly changes: readonly DiffLine[];
+  /** The whole object after those changes as YAML, and the JSON Patch that makes it of the object with its defaults. */
+  readonly patched?: { readonly object: string; readonly patch: string };
   readonly policies: readonly PolicyView[];
   /** The Pod that the object would create: policies for Pods decide about it later. */
   readonly pod?: Pick<FleetSituation, 'object' | 'user' | 'groups'>;
+  /** Absent if that Pod would be admitted without a warning. */
+  readonly podObjection?: { readonly kind: 'denied' | 'warned' | 'undecided'; readonly messages: readonly string[] };
 }
 
 export interface ClientLine {

@@ -5,7 +5,7 @@ import { type Compilation, compilePolicies } from '#compiler/compile';
 import { createExplainer, type Explainer } from '#compiler/explain';
 import { loadManifests, type Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import type { AccessAnswer, AccessNeed, CompiledPolicies } from '#engine/policy';
+import { type AccessAnswer, type AccessNeed, allPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import type { FactSource } from '#runtime/facts';
 import type { DocumentProblem } from './answer.ts';
@@ -21,10 +21,11 @@ export interface ConsoleCluster {
 }
 
 export interface ConsolePolicies {
-  readonly compiled: CompiledPolicies;
   readonly engine: Explainer;
   readonly kinds: Kinds;
   readonly namespaces: readonly JsonObject[];
+  /** The params and the objects that look-ups can find, by `<apiVersion>/<kind>`. */
+  readonly readable: Readonly<Record<string, readonly JsonObject[]>>;
   readonly facts: FactSource;
   readonly images: WrittenImages;
   /** What the authorizer was asked so far, with its answers, by their keys. */
@@ -50,9 +51,15 @@ export function describeConsoleCluster({
   const all = [...diagnostics, ...more];
   const problems = all.map((diagnostic) => problemOf(diagnostic, 'cluster'));
   if (!compiled || all.some(({ severity }) => severity === 'error')) return { documents, problems };
+
+  // The compiler has warned that no policy finds such a param. The simulation would put it into `default`.
+  const paramKinds = allPolicies(compiled).flatMap(({ paramKind }) => paramKind ?? []);
+  const lacksNamespace = ({ apiVersion, kind, namespace }: Manifest): boolean =>
+    namespace === '' &&
+    paramKinds.some((one) => one.resource?.namespaced && one.apiVersion === apiVersion && one.kind === kind);
   const { kinds, snapshot } = simulate(
     compiled,
-    documents.map(({ object }) => object),
+    documents.filter((document) => !lacksNamespace(document)).map(({ object }) => object),
   );
   const engine = createExplainer(compiled);
   if ('error' in engine) throw new Error(engine.error);
@@ -70,5 +77,9 @@ export function describeConsoleCluster({
     },
   };
   const namespaces = [...(snapshot.namespaces?.values() ?? [])];
-  return { documents, problems, policies: { compiled, engine, kinds, namespaces, facts, access, images } };
+  const readKinds = [...paramKinds, ...allPolicies(compiled).flatMap(({ lookups = [] }) => lookups)];
+  const readable = Object.fromEntries(
+    [...snapshot.params].filter(([type]) => readKinds.some(({ apiVersion, kind }) => type === `${apiVersion}/${kind}`)),
+  );
+  return { documents, problems, policies: { engine, kinds, namespaces, readable, facts, access, images } };
 }

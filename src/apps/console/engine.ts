@@ -26,7 +26,7 @@ addEventListener('message', async ({ data, ports }: MessageEvent<Question>) => {
   }
 });
 
-function answer(question: Question): Promise<Played> | readonly PartView[] | string | undefined {
+function answer(question: Question): Promise<Played | string | undefined> | readonly PartView[] {
   switch (question.kind) {
     case 'play':
       return player.play(question.situation);

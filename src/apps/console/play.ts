@@ -1,31 +1,31 @@
 /** Plays a situation: makes the request, lets the policies of the cluster decide it, and explains the answer. */
 
-import { diffAsYaml } from '#authoring/output/object-changes.ts';
-import { combinePhases, decideThroughPhases, podOf, type Submission, submit } from '#authoring/simulate';
-import { loadManifests, writeYaml } from '#compiler/manifest';
+import { diffAsYaml, yamlOf } from '#authoring/output/object-changes.ts';
+import { type Admission, combinePhases, decideThroughPhases, podOf, submit } from '#authoring/simulate';
+import { writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { type JsonObject, own, stringAt } from '#engine/values';
-import type { Decided, DocumentProblem, PartView, Played } from './answer.ts';
-import { type ConsoleCluster, describeConsoleCluster } from './cluster.ts';
+import { type JsonObject, stringAt, stringifyJson } from '#engine/values';
+import type { Decided, PartView, Played } from './answer.ts';
+import { type ConsoleCluster, type ConsolePolicies, describeConsoleCluster } from './cluster.ts';
 import { kubectlLines } from './kubectl.ts';
-import { problemOf, spanToDocumentRange, startOf } from './places.ts';
 import { type Viewer, viewer } from './policy-views.ts';
+import { readManifests, sendRequest } from './read-request.ts';
 import type { FleetSituation } from './situation.ts';
-import { testText } from './test-text.ts';
+import { type AnsweredRequest, testText } from './test-text.ts';
 
 export interface Player {
   play(situation: FleetSituation): Promise<Played>;
   /** The parts of an expression of the last answer, by its `id`. */
   parts(id: number): readonly PartView[];
   /** The last answer as a test that expects it; `undefined` when nothing was decided. */
-  test(): string | undefined;
+  test(): Promise<string | undefined>;
 }
 
 /** A player remembers what it compiled: most changes are to the object. */
 export function createPlayer(): Player {
   let known: { readonly situation: FleetSituation; readonly cluster: ConsoleCluster } | undefined;
   let views = viewer([]);
-  let test: (() => string) | undefined;
+  let test: Tested['toTest'];
   return {
     async play(situation) {
       const { cluster, kubernetes, view } = situation;
@@ -42,12 +42,12 @@ export function createPlayer(): Player {
       return played;
     },
     parts: (id) => views.parts(id),
-    test: () => test?.(),
+    test: async () => test?.(),
   };
 }
 
 interface Tested extends Played {
-  readonly toTest?: () => string;
+  readonly toTest?: () => Promise<string>;
 }
 
 async function answerTo(
@@ -56,34 +56,34 @@ async function answerTo(
   views: Viewer,
 ): Promise<Tested> {
   const problems = [...found];
-  const object = readObject(situation, 'object', problems);
-  const oldObject = situation.operation === 'UPDATE' ? readObject(situation, 'oldObject', problems) : undefined;
-  const isReadable = object && (oldObject || situation.operation !== 'UPDATE');
-  if (!policies || !isReadable) return { problems, answer: { kind: 'faulty' } };
-  const { compiled, engine, facts, access, namespaces, images } = policies;
-  const kinds = {
-    ...policies.kinds,
-    onUnknownField: (_: JsonObject, message: string) => {
-      problems.push({ ...startOf('object'), severity: 'warning', message });
-    },
-  };
-  const test = testOf(situation, object, oldObject);
-  let submission: Submission;
-  try {
-    submission = submit(test, kinds);
-  } catch (error) {
-    if (!(error instanceof InputError)) throw error;
-    return { problems, answer: { kind: 'refused', message: error.message } };
-  }
-  const { request, prepare } = submission;
-  const result = await decideThroughPhases(engine, request, facts, submission);
+  const manifests = readManifests(situation, problems);
+  if (!policies || !manifests) return { problems, answer: { kind: 'faulty' } };
+
+  const { engine, facts, kinds } = policies;
+  const sent = sendRequest(situation, manifests, kinds, problems);
+  if (typeof sent === 'string') return { problems, answer: { kind: 'refused', message: sent } };
+
+  const { request, prepare } = sent.submission;
+  const result = await decideThroughPhases(engine, request, facts, sent.submission);
   if (result.kind === 'undecided') return { problems, answer: result };
+
   const { verdict } = combinePhases(result);
   const before = request.object ?? undefined;
   // The API server gives a name to an object that only has the beginning of one.
   const nameOf = (object: JsonObject | null | undefined): string =>
     stringAt(object && prepare ? prepare(object) : object, 'metadata', 'name');
   const changes = before && result.object ? diffAsYaml(before, result.object) : [];
+  const policyViews = [
+    ...views.policies('MutatingAdmissionPolicy', result.mutated ? engine.explain(result.mutated) : []),
+    ...views.policies(
+      'ValidatingAdmissionPolicy',
+      result.outcome === result.mutated ? [] : engine.explain(result.outcome),
+    ),
+  ];
+
+  const workload = (changes.length > 0 && result.object) || manifests.object.object;
+  const pod = request.operation === 'DELETE' ? undefined : await answerToPod(workload, policies);
+  const tested = [{ ...sent, result }, ...(result.allowed && pod?.affected ? [pod.affected] : [])];
   return {
     problems,
     answer: {
@@ -92,64 +92,50 @@ async function answerTo(
       client: kubectlLines(request, nameOf(result.object ?? request.oldObject), verdict),
       auditAnnotations: verdict.auditAnnotations,
       changes,
-      policies: [
-        ...views.policies('MutatingAdmissionPolicy', result.mutated ? engine.explain(result.mutated) : []),
-        ...views.policies(
-          'ValidatingAdmissionPolicy',
-          result.outcome === result.mutated ? [] : engine.explain(result.outcome),
-        ),
-      ],
-      ...createdPod((changes.length > 0 && result.object) || object),
+      ...(changes.length > 0 && { patched: patchedTexts(result) }),
+      policies: policyViews,
+      ...pod?.shown,
     },
-    toTest: () =>
-      testText({
-        request: test,
-        namespaces,
-        images,
-        params: compiled.params,
-        access: [...access.values()],
-        before,
-        result,
-      }),
+    toTest: () => testText(tested, policies, situation),
   };
 }
 
-function createdPod(object: JsonObject): Pick<Decided, 'pod'> {
-  const created = podOf(object);
-  if (!created) return {};
-  const text = writeYaml([{ object: created.object, comments: [] }]);
-  return { pod: { object: text, user: created.user.username, groups: created.user.groups.join(', ') } };
+function patchedTexts(result: Admission): NonNullable<Decided['patched']> {
+  const operations = combinePhases(result).patch.map((operation) => `  ${stringifyJson(operation)}`);
+  return { object: `${yamlOf(result.object ?? {})}\n`, patch: `[\n${operations.join(',\n')}\n]\n` };
 }
 
-/** The first object of a document. Its problems are added. */
-function readObject(
-  situation: FleetSituation,
-  document: 'object' | 'oldObject',
-  problems: DocumentProblem[],
-): JsonObject | undefined {
-  const { documents, diagnostics } = loadManifests([{ name: document, text: situation[document] }]);
-  problems.push(...diagnostics.map((diagnostic) => problemOf(diagnostic, document)));
-  const [first, second] = documents;
-  if (second) {
-    const message = 'only the first object is sent';
-    problems.push({ ...spanToDocumentRange(second.span([]), document), severity: 'warning', message });
+interface PodAnswer {
+  readonly shown: Pick<Decided, 'pod' | 'podObjection'>;
+  /** Set if a policy objects to the Pod, or changes it. */
+  readonly affected?: AnsweredRequest;
+}
+
+/** Decides the Pod that a workload would create. `undefined` for any other object. */
+async function answerToPod(workload: JsonObject, policies: ConsolePolicies): Promise<PodAnswer | undefined> {
+  const created = podOf(workload);
+  if (!created) return undefined;
+
+  const { object, user } = created;
+  const pod = { object: writeYaml([{ object, comments: [] }]), user: user.username, groups: user.groups.join(', ') };
+  const test = { object, user };
+  try {
+    const submission = submit(test, { ...policies.kinds, onUnknownField: () => undefined });
+    const result = await decideThroughPhases(policies.engine, submission.request, policies.facts, submission);
+    if (result.kind === 'undecided')
+      return { shown: { pod, podObjection: { kind: 'undecided', messages: [result.message] } } };
+
+    const { decisions, patch } = combinePhases(result);
+    const isAffected = decisions.length > 0 || patch.length > 0;
+    return { shown: { pod, ...objectionTo(result) }, ...(isAffected && { affected: { test, submission, result } }) };
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    return { shown: { pod, podObjection: { kind: 'undecided', messages: [error.message] } } };
   }
-  if (diagnostics.some(({ severity }) => severity === 'error')) return undefined;
-  if (!first) problems.push({ ...startOf(document), severity: 'error', message: 'there is no object' });
-  return first?.object;
 }
 
-/** The request in the form of a test (docs/guides/testing.md). */
-function testOf(
-  { operation, user, groups }: FleetSituation,
-  object: JsonObject,
-  oldObject: JsonObject | undefined,
-): JsonObject {
-  if (stringAt(object, 'kind') === 'AdmissionReview') return { request: own(object, 'request') ?? null };
-  const names = groups.split(',').flatMap((name) => name.trim() || []);
-  return {
-    ...(operation === 'DELETE' ? { oldObject: object } : { object }),
-    ...(oldObject ? { oldObject } : {}),
-    user: { username: user, groups: names },
-  };
+function objectionTo(result: Admission): Pick<Decided, 'podObjection'> {
+  const { status, warnings } = combinePhases(result).verdict;
+  if (!result.allowed) return { podObjection: { kind: 'denied', messages: [status?.message ?? ''] } };
+  return warnings.length > 0 ? { podObjection: { kind: 'warned', messages: warnings } } : {};
 }

@@ -22,6 +22,6 @@ export function formatChange({ kind, text }: DiffLine, io: Pick<Io, 'colours'>):
   return paint(io, colour, `${mark} ${text}`.trimEnd());
 }
 
-function yamlOf(object: JsonObject): string {
+export function yamlOf(object: JsonObject): string {
   return writeYaml([{ object: withBareNumbers(object), comments: [] }]).trimEnd();
 }

@@ -9,7 +9,14 @@ import { createPlayer } from '#apps/console/play.ts';
 import type { FleetSituation } from '#apps/console/situation.ts';
 import { diffLines } from '#authoring/output/diff-lines.ts';
 import type { Example } from '../../../src/apps/console/page/examples.tsx';
-import { validating, validation, widgets } from '../../support/fixtures/policies.ts';
+import {
+  jsonPatch,
+  mutating,
+  neverReinvoked,
+  validating,
+  validation,
+  widgets,
+} from '../../support/fixtures/policies.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -154,14 +161,18 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: reader}
   await expectPassing({ cluster, user: 'jane' });
 });
 
-/** Saves the answer beside the policies, as a user would, and runs `postern test`. */
-async function expectPassing(changes: Partial<FleetSituation>): Promise<void> {
+/** Saves the answer beside the policies, as a user would, and runs `postern test`. `cluster` are the policies by then. */
+async function runSaved(changes: Partial<FleetSituation>, cluster = changes.cluster ?? FIRST_SITUATION.cluster) {
   const folder = temporaryFolder('play');
   const { player } = await play(changes);
-  await writeFile(join(folder, 'cluster.yaml'), changes.cluster ?? FIRST_SITUATION.cluster);
-  await writeFile(join(folder, 'tests.yaml'), player.test() ?? '');
-  const { code, out, err } = await runPostern(['test', folder]);
-  expect([code, out, err]).toEqual([0, '1 passed, 0 failed\n', '']);
+  const documents = cluster.split(/^---\n/m).filter((text) => !text.includes('kind: ImageAnswers'));
+  await writeFile(join(folder, 'cluster.yaml'), documents.join('---\n'));
+  await writeFile(join(folder, 'tests.yaml'), (await player.test()) ?? '');
+  return runPostern(['test', folder]);
+}
+
+async function expectPassing(changes: Partial<FleetSituation>): Promise<void> {
+  expect(await runSaved(changes)).toMatchObject({ code: 0, out: expect.stringMatching(/^[12] passed, 0 failed\n$/) });
 }
 
 /** Made by the build, of the policies in this repository. */
@@ -169,10 +180,92 @@ const examples: readonly Example[] = JSON.parse(
   await readFile(new URL('../../../dist/console/examples.json', import.meta.url), 'utf8'),
 );
 
-test('a saved test passes', async () => {
-  await expectPassing({});
-  const { cluster = '', requests = [] } = examples.find(({ name }) => name === 'secure-defaults') ?? {};
-  await expectPassing({ cluster, ...requests[0] });
+const POD = `apiVersion: v1
+kind: Pod
+metadata: {name: web}
+spec:
+  nodeSelector: {disk: ssd}
+  containers:
+  - name: app
+    image: app
+    workingDir: /app
+`;
+const PODS = '{apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [pods]}';
+const patching = (operation: string) =>
+  mutating({ rule: PODS, spec: neverReinvoked(jsonPatch(`[JSONPatch{${operation}}]`)) });
+const denying = (message = 'no', binding = 'validationActions: [Deny]') =>
+  validating({
+    rule: PODS,
+    spec: `validations: [{expression: "false", message: ${JSON.stringify(message)}}]`,
+    binding,
+  });
+const FOR_DEV = denying().replace('{name: b}', '{name: b, annotations: {postern/clusters: env=dev}}');
+const REMOVING = patching('op: "remove", path: "/spec/nodeSelector"');
+
+test.each<[rule: string, changes: Partial<FleetSituation>]>([
+  ['a removal', { cluster: REMOVING }],
+  ['a removal in an update', { cluster: REMOVING, operation: 'UPDATE', oldObject: POD }],
+  ['a removal in a list', { cluster: patching('op: "remove", path: "/spec/containers/0/workingDir"') }],
+  [
+    'an appended sidecar',
+    { cluster: patching('op: "add", path: "/spec/containers/-", value: {"name": "b", "image": "b"}') },
+  ],
+  ['a message between slashes', { cluster: denying('/var/(run/') }],
+  ['an audit', { cluster: denying('no', 'validationActions: [Audit]') }],
+  ['an unknown field', { cluster: denying(), object: `${POD}    imgae: a\n` }],
+  ['a binding for some clusters', { cluster: FOR_DEV, view: 'env=dev' }],
+  ['the Pods of a workload', { cluster: denying(), object: FIRST_SITUATION.object }],
+])('a saved test passes, and fails when the policy does nothing: %s', async (_, changes) => {
+  const situation = { object: POD, ...changes };
+  await expectPassing(situation);
+
+  const idle = changes.cluster?.replace('resources: [pods]', 'resources: [services]');
+  expect(await runSaved(situation, idle)).toMatchObject({ code: 1, out: expect.stringContaining('1 failed') });
+});
+
+test('a saved test passes in a cluster that the binding does not select', async () => {
+  expect((await decided({ cluster: FOR_DEV, object: POD, view: 'prod' })).allowed).toBe(true);
+  await expectPassing({ cluster: FOR_DEV, object: POD, view: 'prod' });
+});
+
+test.each(examples.map((example) => [example.name, example] as const))(
+  'the saved test of the example %s passes, and none of its requests is refused',
+  async (_, { cluster, requests }) => {
+    await expectPassing({ cluster, ...requests[0] });
+
+    const player = createPlayer();
+    for (const request of requests) {
+      const { answer } = await player.play({ ...FIRST_SITUATION, cluster, ...request });
+      expect(['refused', 'faulty'], `${request.name}: ${JSON.stringify(answer).slice(0, 200)}`).not.toContain(
+        answer.kind,
+      );
+    }
+  },
+);
+
+test.each<[fault: string, object: string, marked: string]>([
+  ['an unknown field of a container', `${POD}    imgae: a\n`, 'imgae'],
+  ['an unknown field with a dot', `${POD}  a.b: c\n`, 'a.b'],
+  ['a wrong type', `${POD}  hostNetwork: ture\n`, 'ture'],
+  ['a wrong type in a list', `${POD}    ports: [{containerPort: 80}, {containerPort: http}]\n`, 'http'],
+  ['an unknown kind', POD.replace('Pod', 'Pdo'), 'Pdo'],
+])('%s is marked', async (_, object, marked) => {
+  const { problems } = await play({ object });
+  expect(problems.map(({ from, to }) => object.slice(from, to))).toEqual([marked]);
+});
+
+test('a param without a namespace is not found, as its warning says', async () => {
+  const policy = validating({
+    rule: PODS,
+    spec: `paramKind: {apiVersion: v1, kind: ConfigMap}\n${validation('true')}`,
+    binding: 'validationActions: [Deny]\nparamRef: {name: limits, parameterNotFoundAction: Deny}',
+  });
+  const cluster = `${policy}\n---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: limits}}`;
+
+  const { answer, problems } = await play({ cluster, object: POD });
+
+  expect(problems).toContainEqual(expect.objectContaining({ message: expect.stringContaining('no policy finds it') }));
+  expect(JSON.stringify(answer)).toContain('no params found');
 });
 
 test.each(examples.map((example) => [example.name, example] as const))(

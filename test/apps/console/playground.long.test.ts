@@ -1,14 +1,19 @@
 /** The playground in a real browser. Set CHROMIUM to the path of one if it is not found. */
-import { readFile } from 'node:fs/promises';
+import { copyFile, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { parse } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
 import { decodeFragment, encodeFragment } from '#apps/console/link.ts';
+import { FIRST_SITUATION } from '#apps/console/page/first-situation.ts';
 import { type PageServer, servePages } from '#apps/console/server.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { exception, mutation, object, policy } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { browserPath, launchBrowser } from './browser.ts';
 
 if (!browserPath) console.warn('the pages are not tested: there is no Chromium');
@@ -49,7 +54,7 @@ describe.skipIf(!browserPath)('the playground', () => {
   }
 
   // The YAML writer cannot load late: the first answer has the Pod of its Deployment as YAML.
-  it('answers with less than 335 KB of gzip, all from its own host', async () => {
+  it('answers with less than 345 KB of gzip, all from its own host', async () => {
     const context = await browser.newContext();
     const sizes = new Map<string, number>();
     const reading: Promise<unknown>[] = [];
@@ -64,7 +69,7 @@ describe.skipIf(!browserPath)('the playground', () => {
     console.log(`playground: ${(total / 1024).toFixed(1)} KB gzip`);
     expect([...sizes.keys()].filter((url) => !url.startsWith(server.url))).toEqual([]);
     expect([...sizes.keys()]).toContain(`${server.url}engine.js`);
-    expect(total).toBeLessThan(335 * 1024);
+    expect(total).toBeLessThan(345 * 1024);
   });
 
   it('answers again while somebody types', async () => {
@@ -154,6 +159,97 @@ describe.skipIf(!browserPath)('the playground', () => {
     await page.keyboard.insertText(JSON.stringify(policy('typo', 'objet.kind != ""')[0]));
     await page.getByText('did you mean').first().waitFor();
     expect(page.faults).toEqual([]);
+  });
+
+  const POD = 'apiVersion: v1\nkind: Pod\nmetadata: {name: web}\nspec:\n  containers: [{name: app, image: app}]\n';
+  const openWith = async (situation: object, options: BrowserContextOptions = {}) =>
+    open(options, `${server.url}#${await encodeFragment(situation)}`);
+  const example = (name: string) => readFile(`examples/policies/${name}.yaml`, 'utf8');
+
+  it('shows the whole patched object and the JSON Patch, each ready to copy', async () => {
+    const situation = { cluster: await example('default-team'), object: POD };
+    const page = await openWith(situation, { permissions: ['clipboard-read', 'clipboard-write'] });
+    const copy = async (name: string) => {
+      await page.getByRole('region', { name }).getByRole('button', { name: 'Copy' }).click();
+      await page.getByRole('region', { name }).getByRole('button', { name: 'Copied' }).waitFor();
+      return parse(await page.evaluate(() => navigator.clipboard.readText()));
+    };
+
+    const labels = { team: 'unknown' };
+    expect(await copy('JSON Patch')).toEqual([{ op: 'add', path: '/metadata/labels', value: labels }]);
+    expect(await copy('Patched object')).toMatchObject({
+      metadata: { labels },
+      spec: { containers: [{ name: 'app' }] },
+    });
+  });
+
+  it('saves a test that passes', async () => {
+    const page = await open();
+    await page.getByRole('button', { name: 'Examples' }).click();
+    await page.getByRole('button', { name: /^unique-ingress-hosts/ }).click();
+    await page.locator('.answer').getByText('unique-ingress-hosts').first().waitFor();
+    const folder = temporaryFolder('saved');
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'Save as test' }).click(),
+    ]);
+
+    await download.saveAs(join(folder, 'tests.yaml'));
+    await copyFile('policies/unique-ingress-hosts/policy.yaml', join(folder, 'policy.yaml'));
+    await copyFile('policies/unique-ingress-hosts/deny.yaml.off', join(folder, 'binding.yaml'));
+    expect(await runPostern(['test', folder])).toMatchObject({ code: 0, out: '1 passed, 0 failed\n' });
+  });
+
+  it('says that the Pods of a workload would be denied', async () => {
+    const object = `${FIRST_SITUATION.object}      hostNetwork: true\n`;
+    const page = await openWith({ cluster: await example('no-host-network'), object });
+
+    expect(await page.locator('.verdict.bad strong').textContent()).toBe('Its Pods would be denied');
+  });
+
+  it('says that a link is damaged, gives no verdict, and saves no test', async () => {
+    const page = await open({}, `${server.url}#${(await encodeFragment(FIRST_SITUATION)).slice(0, -20)}`);
+    await page.getByRole('alert').getByText('The link is damaged').waitFor();
+    await page.getByRole('status').getByText('No answer yet').waitFor();
+
+    await page.getByRole('button', { name: 'Save as test' }).click();
+    await page.getByRole('alert').getByText('No test was saved').waitFor();
+  });
+
+  it('says where the link is if it has no clipboard', async () => {
+    const page = await open();
+    await page.evaluate(() => Object.defineProperty(navigator, 'clipboard', { value: undefined }));
+    await page.getByRole('button', { name: 'Copy link' }).click();
+
+    await page.getByRole('alert').getByText('The link is now in the address bar').waitFor();
+    expect(await decodeFragment(new URL(page.url()).hash.slice(1))).toEqual(FIRST_SITUATION);
+  });
+
+  it('marks the hidden tab of an old object of another kind', async () => {
+    const page = await openWith({ operation: 'UPDATE', object: POD, oldObject: FIRST_SITUATION.object });
+
+    await page.getByRole('button', { name: 'Before the update error' }).click();
+    await page.getByText('the old object is of another kind').waitFor();
+  });
+
+  it('underlines the right word in a file with CRLF', async () => {
+    const page = await openWith({ object: `${POD}  hostNetwrok: true\n`.replaceAll('\n', '\r\n') });
+
+    expect(await page.locator('.cm-fault').textContent()).toBe('hostNetwrok');
+  });
+
+  it('on a phone, wraps a long answer, and marks it as old while a text has an error', async () => {
+    const page = await open({ viewport: { width: 390, height: 800 } });
+    const tab = (name: string | RegExp) => page.getByRole('navigation').getByRole('button', { name });
+    await page.getByRole('button', { name: 'Examples' }).click();
+    await page.getByRole('button', { name: /^latest-tag/ }).click();
+    await tab('Denied').click();
+    await page.getByText('Audit annotations').waitFor();
+    expect(await page.locator('.result').evaluate((pane) => pane.scrollWidth)).toBe(390);
+
+    await tab('Request').click();
+    await page.getByRole('textbox', { name: 'The object, as YAML' }).fill('kind: [');
+    await tab('Old answer').waitFor();
   });
 
   it('can be used with the keyboard alone', async () => {

@@ -12,6 +12,7 @@ import type {
   PolicyView,
 } from '../answer.ts';
 import type { PartReader } from '../editor/annotations.ts';
+import { CopyableText } from './copyable-text.tsx';
 
 interface AnswerProps {
   readonly answer: PlaygroundAnswer;
@@ -34,7 +35,9 @@ export function answerTitle(answer: PlaygroundAnswer): { readonly title: string;
       return { title: 'Cannot decide', tone: 'warn' };
     case 'decided':
       if (!answer.allowed) return { title: 'Denied', tone: 'bad' };
-      if (answer.client.some(({ kind }) => kind === 'warning'))
+      if (answer.podObjection?.kind === 'denied') return { title: 'Its Pods would be denied', tone: 'bad' };
+      if (answer.podObjection?.kind === 'undecided') return { title: 'Its Pods are not checked', tone: 'warn' };
+      if (answer.podObjection || answer.client.some(({ kind }) => kind === 'warning'))
         return { title: 'Allowed, with warnings', tone: 'warn' };
       return { title: answer.changes.length > 0 ? 'Allowed and changed' : 'Allowed', tone: 'good' };
   }
@@ -46,9 +49,8 @@ export function AnswerPane({ answer, isOutdated, milliseconds, ...actions }: Ans
     <div class={`answer ${isOutdated ? 'outdated' : ''}`}>
       <div class={`verdict ${tone}`} role="status">
         <strong>{title}</strong>
-        {answer.kind === 'decided' && (
-          <span class="time">{isOutdated ? 'before the errors' : `${milliseconds.toFixed(0)} ms`}</span>
-        )}
+        {isOutdated && <span class="time">before the errors</span>}
+        {!isOutdated && answer.kind === 'decided' && <span class="time">{milliseconds.toFixed(0)} ms</span>}
       </div>
       {answer.kind === 'faulty' && (
         <p class="hint">Correct the errors below the editors to see what the cluster answers.</p>
@@ -63,7 +65,13 @@ type Actions = Pick<AnswerProps, 'readParts' | 'onShow' | 'onTry'>;
 
 function Details({ answer, ...actions }: { readonly answer: Decided } & Actions) {
   const annotations = Object.entries(answer.auditAnnotations);
-  const { pod } = answer;
+  const { pod, patched } = answer;
+  const podObjection = answer.allowed ? answer.podObjection : undefined;
+  const tryPod = pod && (
+    <button type="button" class="link" onClick={() => actions.onTry(pod)}>
+      Try the Pod
+    </button>
+  );
   return (
     <>
       <pre class="terminal">
@@ -73,11 +81,25 @@ function Details({ answer, ...actions }: { readonly answer: Decided } & Actions)
           </div>
         ))}
       </pre>
+      {podObjection && (
+        <section>
+          <h3>Its Pods {tryPod}</h3>
+          <pre class="terminal">
+            <div class={podObjection.kind === 'denied' ? 'error' : 'warning'}>{podObjection.messages.join('\n')}</div>
+          </pre>
+        </section>
+      )}
       {answer.changes.length > 0 && (
         <section>
           <h3>Changes</h3>
           <Diff lines={answer.changes} />
         </section>
+      )}
+      {patched && (
+        <>
+          <CopyableText title="JSON Patch" note="It applies to the object with its defaults." text={patched.patch} />
+          <CopyableText title="Patched object" note="It has the defaults of the API server." text={patched.object} />
+        </>
       )}
       <section>
         <h3>Policies</h3>
@@ -87,12 +109,10 @@ function Details({ answer, ...actions }: { readonly answer: Decided } & Actions)
         {answer.policies.map((policy) => (
           <Policy key={`${policy.kind} ${policy.name}`} policy={policy} {...actions} />
         ))}
-        {pod && answer.policies.some(({ effect }) => effect === 'unmatched') && (
+        {pod && !podObjection && answer.policies.some(({ effect }) => effect === 'unmatched') && (
           <p class="hint after">
             Policies for Pods decide when the Pods are created.
-            <button type="button" class="link" onClick={() => actions.onTry(pod)}>
-              Try the Pod
-            </button>
+            {tryPod}
           </p>
         )}
       </section>

@@ -3,13 +3,14 @@ import { render } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { KNOWN_VERSIONS } from '#engine/kubernetes';
 import type { Decided, DocumentRange, ExpressionView, Played, PlaygroundAnswer } from '../answer.ts';
-import { decodeFragment, encodeFragment } from '../link.ts';
+import { encodeFragment } from '../link.ts';
 import type { DocumentName, FleetSituation } from '../situation.ts';
 import { AnswerPane, answerTitle } from './answer-pane.tsx';
+import { copyText } from './copyable-text.tsx';
 import { EditorPane } from './editor-pane.tsx';
 import { startEngine } from './engine-client.ts';
 import { type Example, type ExampleRequest, Examples } from './examples.tsx';
-import { FIRST_SITUATION } from './first-situation.ts';
+import { keepDraft, type Opening, readOpening } from './opening.ts';
 
 /** The panes; a narrow screen shows one at a time. */
 type View = 'cluster' | 'request' | 'answer';
@@ -21,7 +22,11 @@ interface Answered {
   readonly milliseconds: number;
 }
 
-function Playground({ first }: { readonly first: FleetSituation }) {
+const DAMAGED_LINK = 'The link is damaged, perhaps cut short, so this page is empty. Ask for the link again.';
+const OLD_ANSWER = { title: 'Old answer', tone: 'none' };
+
+function Playground({ first, isLinkDamaged }: Opening) {
+  const [notice, setNotice] = useState(isLinkDamaged ? DAMAGED_LINK : undefined);
   const [situation, setSituation] = useState(first);
   const [answered, setAnswered] = useState<Answered>();
   // While a text has errors, the last answer stays.
@@ -43,7 +48,8 @@ function Playground({ first }: { readonly first: FleetSituation }) {
   useEffect(() => {
     engine.play(situation);
     if (situation === first) return;
-    sessionStorage.setItem(DRAFT, JSON.stringify(situation));
+    keepDraft(situation);
+    setNotice(undefined);
     // The address would no longer say what is in the page.
     if (location.hash !== '') history.replaceState(null, '', location.pathname);
   }, [situation]);
@@ -69,15 +75,27 @@ function Playground({ first }: { readonly first: FleetSituation }) {
   const isOutdated = played?.answer.kind === 'faulty' && lastAnswer !== undefined;
   const answer = isOutdated ? lastAnswer : played?.answer;
   const values = useMemo(() => (played?.answer.kind === 'decided' ? inlineValues(played.answer) : []), [played]);
-  const { title, tone } = answer ? answerTitle(answer) : { title: '…', tone: 'none' };
+  const heading = answer ? answerTitle(answer) : { title: '…', tone: 'none' };
+  const { title, tone } = isOutdated ? OLD_ANSWER : heading;
+  const errorMark = (...documents: readonly DocumentName[]) =>
+    documents.flatMap(problemsOf).some(({ severity }) => severity === 'error') && <span class="dot error"> error</span>;
+  const marks = { cluster: errorMark('cluster'), request: errorMark('object', 'oldObject') };
 
   return (
     <>
-      <Header situation={situation} onChange={change} onChoose={choose} readTest={engine.test} />
+      <div>
+        <Header situation={situation} onChange={change} onChoose={choose} onNotice={setNotice} readTest={engine.test} />
+        {notice !== undefined && (
+          <p class="notice" role="alert">
+            {notice}
+          </p>
+        )}
+      </div>
       <nav class="views" aria-label="Panes">
         {(['cluster', 'request', 'answer'] as const).map((name) => (
           <button type="button" key={name} aria-pressed={view === name} onClick={() => setView(name)}>
             {name === 'answer' ? <span class={`badge ${tone}`}>{title}</span> : NAMES[name]}
+            {name !== 'answer' && marks[name]}
           </button>
         ))}
       </nav>
@@ -109,6 +127,7 @@ function Playground({ first }: { readonly first: FleetSituation }) {
               {(['object', 'oldObject'] as const).map((name) => (
                 <button type="button" key={name} aria-pressed={shown === name} onClick={() => setVersion(name)}>
                   {OBJECTS[name]}
+                  {errorMark(name)}
                 </button>
               ))}
             </div>
@@ -157,19 +176,26 @@ interface FieldsProps {
 
 interface HeaderProps extends FieldsProps {
   readonly onChoose: (example: Example) => void;
+  readonly onNotice: (text: string) => void;
   readonly readTest: () => Promise<string | undefined>;
 }
 
-function Header({ situation, onChange, onChoose, readTest }: HeaderProps) {
+function Header({ situation, onChange, onChoose, onNotice, readTest }: HeaderProps) {
   const [isChoosing, setChoosing] = useState(false);
   const [copied, setCopied] = useState(false);
   const copy = async (): Promise<void> => {
     const url = new URL(location.href);
     url.hash = await encodeFragment(situation);
     history.replaceState(null, '', url);
-    await navigator.clipboard.writeText(url.href);
+    if (!(await copyText(url.href)))
+      return onNotice('This page may not use the clipboard. The link is now in the address bar: copy it from there.');
     setCopied(true);
     setTimeout(() => setCopied(false), 2000);
+  };
+  const saveTest = async (): Promise<void> => {
+    const text = await readTest();
+    if (text === undefined) onNotice('No test was saved, because the policies have not decided this request.');
+    else save('tests.yaml', text);
   };
   return (
     <header class="top">
@@ -193,7 +219,7 @@ function Header({ situation, onChange, onChoose, readTest }: HeaderProps) {
       <button type="button" onClick={() => setChoosing(true)}>
         Examples
       </button>
-      <button type="button" onClick={async () => save('tests.yaml', await readTest())}>
+      <button type="button" onClick={() => saveTest().catch(({ message }: Error) => onNotice(message))}>
         Save as test
       </button>
       <button type="button" onClick={copy}>
@@ -249,8 +275,7 @@ function RequestFields({ situation, onChange }: FieldsProps) {
 }
 
 /** Offers a text as a download. */
-function save(name: string, text: string | undefined): void {
-  if (text === undefined) return;
+function save(name: string, text: string): void {
   const link = document.createElement('a');
   link.href = URL.createObjectURL(new Blob([text], { type: 'application/yaml' }));
   link.download = name;
@@ -290,19 +315,6 @@ function ExampleRequests({ requests, situation, onChoose }: ExampleRequestsProps
   );
 }
 
-/** Where a tab keeps its state when it is loaded again. */
-const DRAFT = 'postern-playground';
-
-async function firstSituation(): Promise<FleetSituation> {
-  const linked = await decodeFragment(location.hash.slice(1));
-  const draft: unknown = JSON.parse(sessionStorage.getItem(DRAFT) ?? 'null');
-  return { ...FIRST_SITUATION, ...(isRecord(linked) ? linked : isRecord(draft) ? draft : {}) };
-}
-
-function isRecord(value: unknown): value is Partial<FleetSituation> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 // Somebody puts another link into the address of this tab.
 addEventListener('hashchange', () => location.reload());
-render(<Playground first={await firstSituation()} />, document.body);
+render(<Playground {...(await readOpening())} />, document.body);
