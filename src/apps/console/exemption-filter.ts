@@ -9,7 +9,7 @@ export interface ExemptionFilter {
   readonly cluster?: string | undefined;
   readonly owner?: string | undefined;
   readonly end?: string | undefined;
-  /** Words that the name, the scope or the reason must contain. */
+  /** Words that the row must contain. */
   readonly text?: string | undefined;
 }
 
@@ -36,8 +36,8 @@ export function filterExemptions(
   now: number,
 ): readonly ExemptionRow[] {
   const text = filter.text?.trim().toLowerCase() ?? '';
-  const hasText = ({ name, scope, reason }: ExemptionRow): boolean =>
-    [name, ...scope, reason].join(' ').toLowerCase().includes(text);
+  const hasText = ({ kind, name, policies, scope, clusters, owner, reason }: ExemptionRow): boolean =>
+    [kind, name, ...policies, ...scope, ...clusters, owner, reason].join(' ').toLowerCase().includes(text);
 
   const isChosen = (row: ExemptionRow, choice: Choice): boolean => {
     const chosen = filter[choice];

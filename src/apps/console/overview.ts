@@ -1,9 +1,10 @@
 /** What the first page says above its table: whether the fleet is well, and what to do next. */
 import { plural } from '#engine/values';
-import type { FleetMatrix, MatrixRow } from '#fleet/operations';
+import type { MatrixRow } from '#fleet/operations';
 import { standingNotes } from '#fleet/report/standing-tables.ts';
 import { outageLines, reasonLines, shownState } from '#fleet/report/status-words.ts';
 import { type Audits, byUrgency } from './matrix.ts';
+import type { CheckedFleet } from './replies.ts';
 
 export interface Headline {
   readonly tone: 'good' | 'warn' | 'bad' | 'none';
@@ -11,10 +12,11 @@ export interface Headline {
 }
 
 /**
- * Sums up the fleet in one line. It is `good` only if `postern status` would exit with 0, and a probe has shown that
- * each cluster enforces its revision.
+ * Sums up the fleet in one line. It is `good` only if `postern status` would exit with 0, a probe has shown that each
+ * cluster enforces its revision, and the policy files are published.
  */
-export function headlineOf({ channels, clusters: all, healthy }: FleetMatrix, audits?: Audits): Headline {
+export function headlineOf(fleet: CheckedFleet, audits?: Audits): Headline {
+  const { channels, clusters: all, healthy, unpublished } = fleet;
   const clusters = all.filter(({ removed }) => !removed);
   const share = ({ length }: readonly MatrixRow[]): string => `${length} of ${plural(clusters.length, 'cluster')}`;
   const urgent = clusters.filter(needsAttention);
@@ -31,6 +33,10 @@ export function headlineOf({ channels, clusters: all, healthy }: FleetMatrix, au
   const unverified = clusters.filter(({ state }) => state === 'not verified');
   if (unverified.length > 0) return { tone: 'warn', text: `${share(unverified)} could not be verified` };
   if (!healthy) return { tone: 'bad', text: 'The fleet needs attention' };
+  if (unpublished) {
+    const fault = unpublished.changes.length > 0 ? 'differ from what is published' : 'cannot be compared with it';
+    return { tone: 'warn', text: `Each cluster enforces its revision, but the policy files ${fault}` };
+  }
   return { tone: 'good', text: 'The fleet is well: each cluster enforces its revision' };
 }
 
@@ -44,7 +50,7 @@ function faultyAudits(audits: Audits | undefined): Audits['clusters'] {
 
 /** The most urgent first. Commands are in backticks. */
 export function nextSteps(
-  { channels, clusters, reminders }: FleetMatrix,
+  { channels, clusters, reminders, advice, unpublished }: CheckedFleet,
   audits: Audits | undefined,
 ): readonly string[] {
   return [
@@ -53,8 +59,10 @@ export function nextSteps(
       : []),
     ...Object.entries(channels).flatMap(([name, one]) => ('problem' in one ? `channel ${name}: ${one.problem}` : [])),
     ...(clusters.length === 0 ? ['add a cluster with `postern join`'] : []),
+    ...(advice === undefined ? [] : [advice]),
     ...reasonLines(byUrgency(clusters)),
     ...outageLines(clusters.filter(({ fix }) => fix !== undefined)),
+    ...(unpublished ? [unpublished.summary] : []),
     ...reminders,
     ...standingNotes({ clusters: faultyAudits(audits) }),
   ];

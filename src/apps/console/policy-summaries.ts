@@ -18,6 +18,10 @@ export interface FleetPolicySummary {
   readonly notes: readonly PolicyNote[];
   /** How many stored workloads violate it. Absent if none of its clusters has an audit: 0 would say they are clean. */
   readonly violators: number | undefined;
+  /** The clusters whose audit has judged the policy as it is now. The others can have more violators, or fewer. */
+  readonly audited: readonly string[];
+  /** Whether the audit of one of those clusters lacks objects. */
+  readonly isPartial: boolean;
   /** How many stored workloads pass it only because of an exception. */
   readonly excepted: number;
   /** Whether no validating policy has its name, so nothing can violate it. */
@@ -49,7 +53,13 @@ export function summarizePolicies(
     const onlyMutates = policyCells.every(({ isMutating }) => isMutating);
     const violators = countWorkloads(policy, clusters, ['denied', 'warned', 'audited'], audits);
     const excepted = countWorkloads(policy, clusters, ['excepted'], audits) ?? 0;
-    return { policy, clusters, actions, notes, violators, excepted, onlyMutates };
+    const recent = (audits?.clusters ?? []).filter(
+      ({ cluster, state }) =>
+        ['current', 'partial'].includes(state) && policyCells.some((cell) => cell.cluster === cluster && !cell.pending),
+    );
+    const audited = recent.map(({ cluster }) => cluster);
+    const isPartial = recent.some(({ state }) => state === 'partial');
+    return { policy, clusters, actions, notes, violators, audited, isPartial, excepted, onlyMutates };
   });
   return summaries.sort((a, b) => (b.violators ?? 0) - (a.violators ?? 0) || a.policy.localeCompare(b.policy, 'en'));
 }

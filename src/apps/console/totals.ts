@@ -1,6 +1,6 @@
 /** Answers "what is denied most, and where?". */
 import { groupsOf } from '#engine/values';
-import { type ObjectViolation, type ShownAction, showAction } from '#fleet/report';
+import { countByAction, type ObjectViolation, type ShownAction, showAction } from '#fleet/report';
 
 export type TotalsKey = 'policy' | 'namespace' | 'cluster';
 
@@ -13,17 +13,26 @@ export interface Total {
   readonly excepted: number;
   /** The policy failed with an error, or lacked a fact. */
   readonly failed: number;
+  /** Set if the records do not show which violations share a request. The figures then count violations. */
+  readonly countsViolations?: true;
 }
 
-/** Sums up violations by policy, namespace or cluster. The most denials come first, however many warnings others have. */
+const COLUMNS = ['denied', 'warned', 'excepted', 'failed'] as const;
+const COLUMN_OF: Readonly<Record<ShownAction, (typeof COLUMNS)[number]>> = {
+  Deny: 'denied',
+  Warn: 'warned',
+  Audit: 'warned',
+  Excepted: 'excepted',
+  Error: 'failed',
+  Undecided: 'failed',
+};
+
+/** Counts requests by policy, namespace or cluster. The most denials come first, however many warnings others have. */
 export function totalsBy(violations: readonly ObjectViolation[], key: TotalsKey): readonly Total[] {
-  const totals = groupsOf(violations, (violation) => violation[key] ?? '').map((group) => ({
-    name: group[0][key] ?? '',
-    denied: countActions(group, ['Deny']),
-    warned: countActions(group, ['Warn', 'Audit']),
-    excepted: countActions(group, ['Excepted']),
-    failed: countActions(group, ['Error', 'Undecided']),
-  }));
+  const totals = groupsOf(violations, (violation) => violation[key] ?? '').map((group): Total => {
+    const { actions, ...unit } = countByAction(group, COLUMNS, (violation) => COLUMN_OF[showAction(violation)]);
+    return { name: group[0][key] ?? '', ...actions, ...unit };
+  });
   return totals.sort(
     (a, b) =>
       b.denied - a.denied ||
@@ -31,10 +40,4 @@ export function totalsBy(violations: readonly ObjectViolation[], key: TotalsKey)
       b.warned - a.warned ||
       a.name.localeCompare(b.name, 'en', { numeric: true }),
   );
-}
-
-function countActions(violations: readonly ObjectViolation[], actions: readonly ShownAction[]): number {
-  return violations
-    .filter((violation) => actions.includes(showAction(violation)))
-    .reduce((sum, { count }) => sum + count, 0);
 }

@@ -41,6 +41,7 @@ export { suspendExports } from './gitops/suspend.ts';
 export type { HealthFinding } from './health/checks.ts';
 export { type Diagnosis, diagnose } from './health/doctor.ts';
 export type { Exemption } from './health/exemption.ts';
+export { outageAdvice } from './health/function-checks.ts';
 export { type FleetMatrix, type MatrixCell, type MatrixRow, policyMatrix } from './health/matrix.ts';
 export { type ClusterExemptions, readExemptions } from './health/read-exemptions.ts';
 export { reminders } from './health/reminders.ts';

@@ -13,6 +13,7 @@ export { eventsOf, type ObjectEvent } from './object-events.ts';
 export { reportPage } from './page.ts';
 export type { PatchSummary, WorkloadPatches } from './patch-summary.ts';
 export { prometheusText } from './prometheus.ts';
+export { countByAction, countRequests, type RequestCount } from './request-count.ts';
 export { countExceptedApart, type ShownAction, type ShownCount, showAction } from './shown-action.ts';
 export {
   type FilteredAudit,
@@ -35,7 +36,6 @@ export {
 export {
   type ClusterViolations,
   type ObjectViolation,
-  objectText,
   requestText,
   type Summary,
   summaryOf,

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import type { FleetSituation } from '#apps/console';
 import { FIRST_SITUATION } from '#apps/console/page/first-situation.ts';
@@ -61,12 +61,18 @@ const ask = (path: string, token: string, body: unknown = []): Promise<Response>
     body: JSON.stringify(body),
   });
 
-it.each(['api/run', 'api/situation', 'api/object', 'api/fleet', 'api/audits', 'api/workload', 'api/policy'])(
-  '%s needs the token of the address',
-  async (path) => {
-    expect((await ask(path, 'guessed', ['status'])).status).toBe(403);
-  },
-);
+it.each([
+  'api/run',
+  'api/confirm',
+  'api/situation',
+  'api/object',
+  'api/fleet',
+  'api/audits',
+  'api/workload',
+  'api/policy',
+])('%s needs the token of the address', async (path) => {
+  expect((await ask(path, 'guessed', ['status'])).status).toBe(403);
+});
 
 it.each([
   ['localhost:9000', 200],
@@ -140,6 +146,16 @@ describe('the request of a violation', () => {
     const response = await ask('api/object', new URL(address).hash.slice(1), { ...shop, ...changes });
     expect(await response.json()).toEqual({ presence });
   });
+});
+
+it('reads postern.yaml again for each answer', async () => {
+  const violation = { cluster: 'dev', resource: 'deployments.apps', namespace: 'shop', name: 'web' };
+  await writeFile(join(folder, 'fleet/postern.yaml'), `${settings}clusters: {dev: {context: prod-eu}}\n`);
+  onTestFinished(() => writeFile(join(folder, 'fleet/postern.yaml'), settings));
+
+  const response = await ask('api/object', new URL(address).hash.slice(1), violation);
+
+  expect(await response.json()).toEqual({ presence: 'stored' });
 });
 
 // One page stays open, and each test goes on from where the last one ended.
@@ -236,12 +252,14 @@ describe.skipIf(!browserPath)('the page', { shuffle: false }, () => {
   });
 
   it('offers Try only for an object that its cluster has, and opens that in the playground', async () => {
-    await click('Fleet');
-    await click('Violations');
+    await page.getByRole('searchbox').fill('');
+    for (const name of ['Policy', 'Cluster']) await page.getByRole('combobox', { name }).selectOption('');
     await page.getByRole('region', { name: 'By cluster' }).getByRole('button', { name: 'prod-eu' }).click();
     const workloads = page.getByRole('region', { name: 'Violations by workload' }).locator('tbody');
     const withTry = workloads.filter({ has: page.getByRole('button', { name: 'Try' }) });
-    await expect.poll(() => withTry.locator('th').allTextContents(), { timeout: 30_000 }).toEqual(['shop/web']);
+    await expect
+      .poll(() => withTry.locator('th').allTextContents(), { timeout: 30_000 })
+      .toEqual([expect.stringMatching(/^deployments.apps shop\/web \d+ requests$/)]);
     expect(await workloads.count()).toBe(4);
 
     const opened = page.context().waitForEvent('page');

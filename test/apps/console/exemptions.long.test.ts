@@ -141,6 +141,10 @@ describe.skipIf(!browserPath)('in the browser', { timeout: 120_000 }, () => {
       expect([await overflowOf(page.locator('html')), await overflowOf(page.locator('.exemptions'))]).toEqual([0, 0]);
     }
 
+    await page.getByLabel('Search exemptions').fill('group-2');
+    await expect.poll(async () => (await rowsOf(page))[0]).toContain('Exception ticket-1997');
+    await page.getByLabel('Search exemptions').fill('');
+
     await page.getByRole('combobox', { name: 'End' }).selectOption('within 7 days');
     await count.getByText(/^1 of /).waitFor();
     await page.getByRole('combobox', { name: 'End' }).selectOption('no end');
@@ -170,7 +174,7 @@ describe.skipIf(!browserPath)('in the browser', { timeout: 120_000 }, () => {
     await dialog.getByLabel('Cluster').selectOption('store-1');
     await dialog.getByText('As store-1 runs it. Your project has it in policies/tags.yaml:1.').waitFor();
     expect(await dialog.getByLabel('Recorded denials').textContent()).toMatch(
-      /^blog.cache, 3 times, last at [\d :-]+ UTC: Deny it$/,
+      /^pods blog.cache, 3 times, last at [\d :-]+ UTC: Deny it$/,
     );
     const text = await dialog.textContent();
     for (const part of [

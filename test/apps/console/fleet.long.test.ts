@@ -71,15 +71,11 @@ const seen = {
 };
 
 it.each([
-  ['pods', 'web-7d9f8c6b5-*', 'shop/web'],
-  ['pods/exec', 'web-7d9f8c6b5-x2x4z', 'shop/web'],
-  ['pods', 'db-0', 'shop/db'],
-  ['pods', 'backup-29873400-*', 'shop/backup'],
-  ['pods', 'web-proxy', 'shop/web-proxy'],
-  ['replicasets.apps', 'web-7d9f8c6b5', 'shop/web'],
-  ['deployments.apps', 'web-2', 'shop/web-2'],
+  ['pods', 'web-7d9f8c6b5-*', 'pods shop/web-7d9f8c6b5-*'],
+  ['pods', 'api-2', 'pods shop/api-2'],
+  ['jobs.batch', 'migrate-20270105', 'jobs.batch shop/migrate-20270105'],
   ['services', 'web', 'services shop/web'],
-])('%s %s belongs to %s', (resource, name, title) => {
+])('%s %s is shown as %s', (resource, name, title) => {
   expect(byWorkload([{ ...seen, resource, name }])).toMatchObject([{ title }]);
 });
 
@@ -136,7 +132,7 @@ it.skipIf(!browserPath)('at 1400 px every table fits, and no word is broken', { 
     ['Violations', 'shop/web'],
   ]) {
     await page.getByRole('button', { name }).click();
-    await page.getByText(text).waitFor();
+    await page.getByText(text).first().waitFor();
     expect(await page.evaluate(brokenWords)).toEqual([]);
     expect(
       await page

@@ -1,5 +1,6 @@
 /** Runs the verbs that the console offers, as the command line would, and keeps what they print. */
 
+import type { CommandReply } from '#apps/console';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { readArguments } from '../arguments.ts';
@@ -13,14 +14,8 @@ import { report } from '../report/report.ts';
 
 const VERBS = [status, history, report, sync, promote, rollback];
 
-export interface CapturedRun {
-  readonly code: number;
-  readonly out: string;
-  readonly err: string;
-}
-
 /** Runs `<verb> [flags] [paths]` for the project in a folder. Never rejects. */
-export async function runVerb([name = '', ...args]: readonly string[], folder: string, io: Io): Promise<CapturedRun> {
+export async function runVerb([name = '', ...args]: readonly string[], folder: string, io: Io): Promise<CommandReply> {
   let [out, err] = ['', ''];
   const captured: Io = {
     ...io,

@@ -2,11 +2,11 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import { plural } from '#engine/values';
-import type { FleetMatrix } from '#fleet/operations';
+import type { FleetMatrix, HistoryEntry } from '#fleet/operations';
+import { describeSuspension } from '#fleet/operations/rollout/suspensions.ts';
 import { shortCommit } from '#fleet/report/status-words.ts';
-import type { Channel } from '#runtime/bundle';
 import { formatTimeAgo } from './ages.ts';
-import type { DialogCommand } from './command-dialog.tsx';
+import { type DialogCommand, SYNC, UPDATE } from './command-dialog.tsx';
 import { read, type Unreadable } from './console-client.ts';
 import { TableHead } from './table-head.tsx';
 
@@ -23,9 +23,11 @@ export function Channels({ status, onCommand }: ViewProps) {
         <button type="button" class="primary" onClick={() => onCommand(SYNC)}>
           {SYNC.title}
         </button>
-        <button type="button" onClick={() => onCommand(ROTATION)}>
-          {ROTATION.title}
-        </button>
+        {[UPDATE, ROTATION].map((command) => (
+          <button type="button" key={command.title} onClick={() => onCommand(command)}>
+            {command.title}
+          </button>
+        ))}
       </div>
       {names.length === 0 && <p class="hint">There is no channel yet: the first sync makes one.</p>}
       {names.map((name) => (
@@ -35,27 +37,19 @@ export function Channels({ status, onCommand }: ViewProps) {
   );
 }
 
-const SYNC: DialogCommand = {
-  title: 'Sync',
-  args: ['sync'],
-  preview: ['sync', '--dry-run'],
-  note: 'The clusters get the policies and settings of this checkout. This is what changes:',
-};
-
 const ROTATION: DialogCommand = {
   title: 'Rotate the tokens',
   args: ['sync', '--rotate', '--no-publish'],
-  preview: ['sync', '--rotate', '--no-publish', '--dry-run'],
   note: 'Each cluster gets a new token, and keeps the policies that are published. This is what changes:',
 };
 
 function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: string }) {
-  const [revisions, setRevisions] = useState<readonly (Channel | Unreadable)[]>([]);
+  const [revisions, setRevisions] = useState<readonly (HistoryEntry | Unreadable)[] | Error>();
   const channel = status.channels[name];
   const isReadable = channel !== undefined && !('problem' in channel);
   useEffect(() => {
-    if (isReadable) read<typeof revisions>('history', name).then(setRevisions, () => undefined);
-  }, []);
+    if (isReadable) read<readonly (HistoryEntry | Unreadable)[]>('history', name).then(setRevisions, setRevisions);
+  }, [status]);
   if (!isReadable)
     return (
       <section class="card">
@@ -71,7 +65,6 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
     onCommand({
       title: 'Promote',
       args: ['promote', name, to],
-      preview: ['promote', name, to, '--dry-run'],
       note: `The channel ${to} gets the bundle that ${name} has now.`,
     });
   return (
@@ -91,7 +84,6 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
                 onCommand({
                   title: 'Accept the candidate',
                   args: ['promote', name],
-                  preview: ['promote', name, '--dry-run'],
                   note: `The channel ${name} gets the candidate.`,
                 })
               }
@@ -107,24 +99,35 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
         ))}
       </header>
       <table class="history">
-        <TableHead columns={['Revision', 'When', 'Commit', 'What']} />
+        <TableHead columns={['Revision', 'When', 'Author', 'Commit', 'What']} />
         <tbody>
-          {revisions.map((found) => {
+          {(revisions instanceof Error ? [] : (revisions ?? [])).map((found) => {
             if ('problem' in found)
               return (
                 <tr key={found.revision}>
                   <td data-label="Revision">{found.revision}</td>
                   <td>–</td>
                   <td>–</td>
+                  <td>–</td>
                   <td>{found.problem}</td>
                   <td />
                 </tr>
               );
-            const { revision, createdAt, reason = '', changes = [], digest, commit } = found;
+            const {
+              revision,
+              createdAt,
+              reason = '',
+              changes = [],
+              digest,
+              commit,
+              author = '–',
+              suspensions = [],
+            } = found;
             return (
               <tr key={revision}>
                 <td data-label="Revision">{revision}</td>
                 <td title={createdAt}>{formatTimeAgo(createdAt)}</td>
+                <td data-label="Author">{author}</td>
                 <td data-label="Commit" title={commit}>
                   {commit === undefined ? '–' : <code>{shortCommit(commit)}</code>}
                 </td>
@@ -139,6 +142,11 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
                       ))}
                     </ul>
                   )}
+                  {suspensions.map((suspension) => (
+                    <p key={JSON.stringify(suspension)} class="warn">
+                      {describeSuspension(suspension, Date.now())}
+                    </p>
+                  ))}
                 </td>
                 <td>
                   {revision !== channel.revision && (
@@ -148,7 +156,6 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
                         onCommand({
                           title: 'Roll back',
                           args: ['rollback', name, '--to', String(revision)],
-                          preview: ['rollback', name, '--to', String(revision), '--dry-run'],
                           note: `The channel ${name} gets the bundle of revision ${revision} again.`,
                         })
                       }
@@ -162,6 +169,8 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
           })}
         </tbody>
       </table>
+      {!revisions && <p class="hint">Reading…</p>}
+      {revisions instanceof Error && <p class="fault">The history cannot be read: {revisions.message}</p>}
     </section>
   );
 }

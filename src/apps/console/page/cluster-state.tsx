@@ -37,12 +37,13 @@ export function GroupName({ rows, onExpand }: Pick<ClusterGroup, 'rows'> & { rea
   );
 }
 
-export function ClusterSearch({ onText }: { readonly onText: (text: string) => void }) {
+export function ClusterSearch({ text, onText }: { readonly text: string; readonly onText: (text: string) => void }) {
   return (
     <input
       type="search"
       aria-label="Filter clusters"
       placeholder="Cluster, channel, state or label"
+      value={text}
       onInput={({ currentTarget }) => onText(currentTarget.value)}
     />
   );

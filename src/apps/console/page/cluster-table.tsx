@@ -14,6 +14,7 @@ import {
 import { type Audits, type ClusterGroup, clusterGroups, matchesSearch, violationCounts } from '../matrix.ts';
 import { formatTimeAgo } from './ages.ts';
 import { ClusterSearch, type ClustersProps, GroupName, STATE_TONES } from './cluster-state.tsx';
+import { useKeptState } from './kept-state.ts';
 import { ColumnHeads } from './table-head.tsx';
 
 const COLUMNS = ['Cluster', 'State', 'Channel', 'Revision', 'Commit', 'Kubernetes', 'In an outage', 'Stored objects'];
@@ -24,7 +25,7 @@ const LEAST_SEARCHED = 6;
 type Audit = Audits['clusters'][number];
 
 export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
-  const [text, setText] = useState('');
+  const [text, setText] = useKeptState('fleetClusters', '');
   const [expanded, setExpanded] = useState<readonly string[]>([]);
   const counts = useMemo(() => violationCounts(audits), [audits]);
   const auditOf = ({ name }: MatrixRow): Audit | undefined => audits?.clusters.find(({ cluster }) => cluster === name);
@@ -42,7 +43,7 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
     <>
       {clusters.length >= LEAST_SEARCHED && (
         <div class="actions">
-          <ClusterSearch onText={setText} />
+          <ClusterSearch text={text} onText={setText} />
         </div>
       )}
       <section class="card clusters">

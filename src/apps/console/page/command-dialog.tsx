@@ -1,14 +1,29 @@
 /** Shows a command before it runs, and then what it printed. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type CommandReply, requestCommand } from './console-client.ts';
+import type { ConfirmedRun } from '../replies.ts';
+import { confirmCommand, requestCommand } from './console-client.ts';
+import { Step } from './words.tsx';
 
 export interface DialogCommand {
   readonly title: string;
+  /** The preview runs these with `--dry-run`. */
   readonly args: readonly string[];
-  /** Runs first, to show what would happen. */
-  readonly preview?: readonly string[];
   readonly note: string;
 }
+
+export const SYNC: DialogCommand = {
+  title: 'Sync',
+  args: ['sync'],
+  note: 'The clusters get the policies and settings of this checkout. This is what changes:',
+};
+
+export const UPDATE: DialogCommand = {
+  title: 'Update the clusters',
+  args: ['sync', '--no-publish'],
+  note: 'The clusters get the webhooks for the policies that are published. This is what changes:',
+};
+
+const PLAN_CHANGED = 'The plan has changed since its preview, so nothing was done. This is the new plan:';
 
 interface CommandDialogProps {
   readonly command: DialogCommand;
@@ -17,51 +32,59 @@ interface CommandDialogProps {
 }
 
 export function CommandDialog({ command, onClose }: CommandDialogProps) {
-  const { title, args, preview, note } = command;
+  const { title, args, note } = command;
   const dialog = useRef<HTMLDialogElement>(null);
   const closing = useRef<HTMLButtonElement>(null);
-  const [isRunning, setRunning] = useState(preview !== undefined);
-  const [line, setLine] = useState(preview ?? args);
-  const [shown, setShown] = useState<CommandReply>();
-  const [hasRun, setHasRun] = useState(false);
+  // Absent while the preview or the command runs.
+  const [shown, setShown] = useState<ConfirmedRun>();
+  const [isConfirmed, setConfirmed] = useState(false);
+  const hasRun = shown?.hasRun ?? isConfirmed;
+
+  const failure = (error: Error) => ({ code: 3, out: '', err: error.message });
   useEffect(() => {
     dialog.current?.showModal();
-    if (preview) void start(preview);
+    void requestCommand(...args, '--dry-run')
+      .catch(failure)
+      .then((preview) => setShown({ ...preview, hasRun: false }));
   }, []);
-  const start = async (next: readonly string[]): Promise<void> => {
-    setLine(next);
-    setRunning(true);
-    setShown(await requestCommand(...next).catch((error: Error) => ({ code: 3, out: '', err: error.message })));
-    setRunning(false);
+  useEffect(() => {
+    if (shown?.hasRun) closing.current?.focus();
+  }, [shown]);
+
+  const confirm = async (preview: string): Promise<void> => {
+    setConfirmed(true);
+    setShown(undefined);
+    // Without an answer, the command may have run.
+    setShown(await confirmCommand(args, preview).catch((error: Error) => ({ ...failure(error), hasRun: true })));
   };
-  const confirm = async (): Promise<void> => {
-    setHasRun(true);
-    await start(args);
-    closing.current?.focus();
-  };
+
   // What runs cannot be stopped.
-  const isBusy = isRunning && hasRun;
+  const isBusy = !shown && hasRun;
   return (
     <dialog
       ref={dialog}
       onCancel={(event) => isBusy && event.preventDefault()}
-      onClose={() => onClose(hasRun)}
+      onClose={() => onClose(isConfirmed)}
       aria-labelledby="command-title"
     >
       <header>
         <h2 id="command-title">{title}</h2>
       </header>
       <div class="command">
-        <p>{note}</p>
+        {shown && shown.code !== 0 ? (
+          <p class="fault" role="alert">
+            {hasRun ? 'The command has failed.' : 'The preview has failed, so nothing was done.'}{' '}
+            {shown.advice !== undefined && (
+              <Step text={`${shown.advice.charAt(0).toUpperCase()}${shown.advice.slice(1)}.`} />
+            )}
+          </p>
+        ) : (
+          <Introduction note={note} shown={shown} isConfirmed={isConfirmed} />
+        )}
         <pre class="terminal" role="status">
-          <div class="command">postern {line.join(' ')}</div>
-          {isRunning && <div>…</div>}
-          {shown && !isRunning && (
-            <>
-              <div>{shown.out}</div>
-              <div class={shown.code === 0 ? '' : 'error'}>{shown.err}</div>
-            </>
-          )}
+          <div class="command">postern {[...args, ...(hasRun ? [] : ['--dry-run'])].join(' ')}</div>
+          <div>{shown ? shown.out : '…'}</div>
+          {shown && <div class={shown.code === 0 ? '' : 'error'}>{shown.err}</div>}
         </pre>
       </div>
       <footer>
@@ -69,16 +92,28 @@ export function CommandDialog({ command, onClose }: CommandDialogProps) {
           {hasRun ? 'Close' : 'Cancel'}
         </button>
         {!hasRun && (
-          <button
-            type="button"
-            class="primary"
-            disabled={isRunning || (shown !== undefined && shown.code !== 0)}
-            onClick={confirm}
-          >
+          <button type="button" class="primary" disabled={shown?.code !== 0} onClick={() => confirm(shown?.out ?? '')}>
             {title}
           </button>
         )}
       </footer>
     </dialog>
+  );
+}
+
+interface IntroductionProps {
+  readonly note: string;
+  readonly shown: ConfirmedRun | undefined;
+  readonly isConfirmed: boolean;
+}
+
+function Introduction({ note, shown, isConfirmed }: IntroductionProps) {
+  if (!isConfirmed) return <p>{note}</p>;
+  if (!shown) return <p>The command runs if its plan is still the same.</p>;
+  if (shown.hasRun) return <p>The command has finished.</p>;
+  return (
+    <p class="note" role="alert">
+      {PLAN_CHANGED}
+    </p>
   );
 }

@@ -1,16 +1,11 @@
 /** What the console asks `postern console`: it runs command lines, and returns what they print. */
-import type { FleetMatrix } from '#fleet/operations';
+import { sha256 } from 'hono/utils/crypto';
 import type { ObjectViolation } from '#fleet/report';
 import type { Audits } from '../matrix.ts';
 import type { PolicyDetails } from '../policy-details.ts';
+import type { CheckedFleet, CommandReply, ConfirmedRun } from '../replies.ts';
 import type { FleetSituation } from '../situation.ts';
 import type { ObjectPresence } from '../workloads.ts';
-
-export interface CommandReply {
-  readonly code: number;
-  readonly out: string;
-  readonly err: string;
-}
 
 /** A document that is damaged or not signed. */
 export interface Unreadable {
@@ -31,8 +26,8 @@ async function ask(path: string, body: string): Promise<unknown> {
 }
 
 /** Fetches the fleet's state. With `probes`, the answer waits for every cluster. */
-export async function readFleet(probes: boolean): Promise<FleetMatrix> {
-  return (await ask('api/fleet', JSON.stringify(probes))) as FleetMatrix;
+export async function readFleet(probes: boolean): Promise<CheckedFleet> {
+  return (await ask('api/fleet', JSON.stringify(probes))) as CheckedFleet;
 }
 
 export async function fetchAudits(): Promise<Audits> {
@@ -57,6 +52,11 @@ export async function fetchWorkloadExplanation(
 
 export async function requestCommand(...args: readonly string[]): Promise<CommandReply> {
   return (await ask('api/run', JSON.stringify(args))) as CommandReply;
+}
+
+/** Runs a command, unless its dry run now prints something else than `shown`. */
+export async function confirmCommand(args: readonly string[], shown: string): Promise<ConfirmedRun> {
+  return (await ask('api/confirm', JSON.stringify({ args, shown: await sha256(shown) }))) as ConfirmedRun;
 }
 
 /** The JSON that a verb prints. Rejects with its error. */

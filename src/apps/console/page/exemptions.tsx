@@ -46,7 +46,7 @@ export function Exemptions({ list, filter, onFilter }: Props) {
         <input
           type="search"
           aria-label="Search exemptions"
-          placeholder="Name, namespace or reason"
+          placeholder="Search"
           value={filter.text ?? ''}
           onInput={({ currentTarget }) => onFilter({ ...filter, text: currentTarget.value })}
         />

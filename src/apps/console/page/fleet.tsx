@@ -3,23 +3,30 @@ import type { FleetMatrix } from '#fleet/operations';
 import { shortCommit, shownState } from '#fleet/report/status-words.ts';
 import { STATES } from '../matrix.ts';
 import { type Headline, headlineOf, nextSteps } from '../overview.ts';
+import type { CheckedFleet } from '../replies.ts';
 import { formatTimeAgo } from './ages.ts';
 import { type ClustersProps, STATE_TONES } from './cluster-state.tsx';
 import { ClusterTable } from './cluster-table.tsx';
-import { Words } from './words.tsx';
+import { type DialogCommand, SYNC, UPDATE } from './command-dialog.tsx';
+import { Step } from './words.tsx';
 
 interface Props extends Omit<ClustersProps, 'clusters'> {
-  readonly status: FleetMatrix;
+  readonly status: CheckedFleet;
   /** The status is still that of the store alone. */
   readonly isProbing: boolean;
+  /** The last check has failed, so the status is that of an earlier one. */
+  readonly isOld: boolean;
+  readonly onCommand: (command: DialogCommand) => void;
 }
 
 const PROBING: Headline = { tone: 'none', text: 'Asking each cluster what it enforces…' };
+const UNKNOWN: Headline = { tone: 'none', text: 'The present state is not known. This is that of the last check' };
 
-export function FleetPage({ status, isProbing, audits, onWorkloads }: Props) {
+export function FleetPage({ status, isProbing, isOld, audits, onWorkloads, onCommand }: Props) {
   const { clusters, channels } = status;
-  const { tone, text } = isProbing ? PROBING : headlineOf(status, audits);
-  const steps = isProbing ? [] : nextSteps(status, audits);
+  const present = isProbing ? PROBING : headlineOf(status, audits);
+  const { tone, text } = isOld ? UNKNOWN : present;
+  const steps = isProbing || isOld ? [] : nextSteps(status, audits);
   return (
     <>
       <section class="card overview">
@@ -38,7 +45,7 @@ export function FleetPage({ status, isProbing, audits, onWorkloads }: Props) {
             <h3>What to do next</h3>
             <ol>
               {steps.map((step) => (
-                <Step key={step} text={step} />
+                <NextStep key={step} text={step} status={status} onCommand={onCommand} />
               ))}
             </ol>
           </>
@@ -52,18 +59,30 @@ export function FleetPage({ status, isProbing, audits, onWorkloads }: Props) {
   );
 }
 
-/** What stands in backticks is a command or a setting. */
-function Step({ text }: { readonly text: string }) {
+/** The commands that a step can name, each with the dialog that runs it. */
+const BUTTONS: readonly (readonly [command: string, dialog: DialogCommand])[] = [
+  ['`postern sync`', SYNC],
+  ['`postern sync --dry-run`', SYNC],
+  ['`postern sync --no-publish`', UPDATE],
+];
+
+function NextStep({ text, status, onCommand }: Pick<Props, 'status' | 'onCommand'> & { readonly text: string }) {
+  const [, dialog] = BUTTONS.find(([command]) => text.includes(command)) ?? [];
+  const changes = text === status.unpublished?.summary ? status.unpublished.changes : [];
   return (
     <li>
-      {text.split(/`([^`]+)`/).map((part, index) =>
-        index % 2 === 1 ? (
-          <code key={index}>
-            <Words text={part} />
-          </code>
-        ) : (
-          <Words key={index} text={part} />
-        ),
+      <Step text={text} />{' '}
+      {dialog && (
+        <button type="button" onClick={() => onCommand(dialog)}>
+          {dialog.title}…
+        </button>
+      )}
+      {changes.length > 0 && (
+        <ul class="changes">
+          {changes.map((change) => (
+            <li key={change}>{change}</li>
+          ))}
+        </ul>
       )}
     </li>
   );

@@ -8,6 +8,7 @@ import { shownState } from '#fleet/report/status-words.ts';
 import { byUrgency, matchesSearch } from '../matrix.ts';
 import { type FleetPolicySummary, summarizePolicies, unprovenClusters } from '../policy-summaries.ts';
 import { ClusterSearch, type ClustersProps } from './cluster-state.tsx';
+import { useKeptState } from './kept-state.ts';
 import { PolicyDialog } from './policy-dialog.tsx';
 import { PolicyRow } from './policy-row.tsx';
 import { ColumnHeads } from './table-head.tsx';
@@ -25,8 +26,8 @@ interface Props extends ClustersProps {
 
 export function PoliciesPage({ clusters, audits, exemptions, onWorkloads, onExemptions }: Props) {
   const [opened, setOpened] = useState<FleetPolicySummary>();
-  const [clusterText, setClusterText] = useState('');
-  const [policyText, setPolicyText] = useState('');
+  const [clusterText, setClusterText] = useKeptState('policyClusters', '');
+  const [policyText, setPolicyText] = useKeptState('policies', '');
 
   const shownClusters = clusters.filter((row) => matchesSearch(row, clusterText));
   const summaries = summarizePolicies(shownClusters, audits).filter(({ policy }) =>
@@ -45,9 +46,10 @@ export function PoliciesPage({ clusters, audits, exemptions, onWorkloads, onExem
           type="search"
           aria-label="Filter policies"
           placeholder="Policy"
+          value={policyText}
           onInput={({ currentTarget }) => setPolicyText(currentTarget.value)}
         />
-        {clusters.length > 1 && <ClusterSearch onText={setClusterText} />}
+        {clusters.length > 1 && <ClusterSearch text={clusterText} onText={setClusterText} />}
       </div>
       <UnprovenNote clusters={byUrgency(unprovenClusters(shownClusters))} />
       <section class="card policies">
@@ -67,7 +69,13 @@ export function PoliciesPage({ clusters, audits, exemptions, onWorkloads, onExem
             ))}
           </tbody>
         </table>
-        {summaries.length === 0 && <p class="hint">No policy matches.</p>}
+        {summaries.length === 0 && (
+          <p class="hint">
+            {clusters.some(({ cells }) => cells.length > 0)
+              ? 'No policy matches.'
+              : 'No cluster has a policy yet. The tab Fleet says what to do first.'}
+          </p>
+        )}
       </section>
       {opened && (
         <PolicyDialog

@@ -24,7 +24,7 @@ interface Props {
 const MOST_ROWS = 5;
 
 export function PolicyDialog({ summary, audits, exemptions, onWorkloads, onClose }: Props) {
-  const { policy, clusters, onlyMutates } = summary;
+  const { policy, clusters, audited, onlyMutates } = summary;
   return (
     <ClusterDialog
       title={policy}
@@ -48,7 +48,13 @@ export function PolicyDialog({ summary, audits, exemptions, onWorkloads, onClose
               <RecordedDenials key={cluster} policy={policy} cluster={cluster} />
 
               <h3>Violators</h3>
-              <Violators policy={policy} cluster={cluster} audits={audits} onAll={() => onWorkloads(cluster)} />
+              <Violators
+                policy={policy}
+                cluster={cluster}
+                audits={audits}
+                isAudited={audited.includes(cluster)}
+                onAll={() => onWorkloads(cluster)}
+              />
             </>
           )}
 
@@ -99,10 +105,12 @@ function PolicyExemptions({ policy, cluster, list }: Subject & { readonly list: 
 
 interface ViolatorsProps extends Subject {
   readonly audits: Audits | undefined;
+  /** Whether the cluster's audit has judged the policy as it is now. */
+  readonly isAudited: boolean;
   readonly onAll: () => void;
 }
 
-function Violators({ policy, cluster, audits, onAll }: ViolatorsProps) {
+function Violators({ policy, cluster, audits, isAudited, onAll }: ViolatorsProps) {
   const audit = audits?.clusters.find((entry) => entry.cluster === cluster);
   if (!audits || !audit?.results) return <p class="hint">No audit of {cluster} has been read.</p>;
 
@@ -113,7 +121,9 @@ function Violators({ policy, cluster, audits, onAll }: ViolatorsProps) {
   return (
     <>
       {audit.problem && <p class="note">{`${cluster}: ${audit.problem}`}</p>}
-      <Lines lines={lines.length > 0 ? lines : [`The audit of ${cluster} has found none.`]} />
+      <Lines
+        lines={lines.length > 0 ? lines : [isAudited ? `The audit of ${cluster} has found none.` : 'Not audited yet.']}
+      />
       {findings.length > 0 && (
         <p>
           <button type="button" class="link" onClick={onAll}>

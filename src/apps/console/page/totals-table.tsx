@@ -31,7 +31,7 @@ export function TotalsTable({ by, totals, onChoose }: Props) {
           </tr>
         </thead>
         <tbody>
-          {shown.map(({ name, denied, failed, warned, excepted }) => (
+          {shown.map(({ name, denied, failed, warned, excepted, countsViolations }) => (
             <tr key={name}>
               <th scope="row">
                 {name === '' ? (
@@ -41,6 +41,7 @@ export function TotalsTable({ by, totals, onChoose }: Props) {
                     {name}
                   </button>
                 )}
+                {countsViolations && <small class="hint"> (violations, not requests)</small>}
               </th>
               <td class={denied > 0 ? 'bad' : 'hint'}>{denied}</td>
               {hasFailures && <td class={failed > 0 ? 'bad' : 'hint'}>{failed}</td>}

@@ -1,11 +1,12 @@
 /** What the policies objected to or changed, down to one object, and from there into the playground. */
 import { useEffect, useState } from 'preact/hooks';
-import { type ObjectViolation, objectText, type Summary, showAction } from '#fleet/report';
+import { type ObjectViolation, type Summary, showAction } from '#fleet/report';
 import { encodeFragment } from '../link.ts';
 import { type TotalsKey, totalsBy } from '../totals.ts';
-import { byDay, byWorkload } from '../workloads.ts';
+import { byDay, byWorkload, titleOf } from '../workloads.ts';
 import { read, situationOf } from './console-client.ts';
 import { DayChart } from './day-chart.tsx';
+import { useKeptState } from './kept-state.ts';
 import { PatchTable } from './patch-table.tsx';
 import { TotalsTable } from './totals-table.tsx';
 import { WorkloadTable } from './workload-table.tsx';
@@ -15,11 +16,11 @@ const FILTERS = ['cluster', 'policy', 'namespace', 'action'] as const;
 type Filters = Partial<Record<(typeof FILTERS)[number], string>>;
 
 export function Violations() {
-  const [days, setDays] = useState('7');
+  const [days, setDays] = useKeptState('days', '7');
   const [summary, setSummary] = useState<Summary>();
   const [fault, setFault] = useState<string>();
-  const [filters, setFilters] = useState<Filters>({});
-  const [words, setWords] = useState('');
+  const [filters, setFilters] = useKeptState<Filters>('violations', {});
+  const [words, setWords] = useKeptState('violationWords', '');
   useEffect(() => {
     let isCurrent = true;
     const show = (found: Summary | undefined, why?: string): void => {
@@ -40,8 +41,9 @@ export function Violations() {
   // A value can be gone when the days change.
   const active = FILTERS.filter((key) => valuesOf(key).includes(filters[key] ?? ''));
   const isShown = (row: Filters, text: string): boolean =>
-    active.every((key) => row[key] === filters[key]) && text.toLowerCase().includes(words.toLowerCase());
-  const rows = objects.filter((row) => isShown(asShown(row), `${objectText(row)} ${row.message}`));
+    active.every((key) => row[key] === filters[key]) &&
+    [row.cluster, row.policy, text].join(' ').toLowerCase().includes(words.trim().toLowerCase());
+  const rows = objects.filter((row) => isShown(asShown(row), `${titleOf(row)} ${row.message}`));
   const patchRows = patches.filter((row) => isShown(row, [row.namespace, row.workload, ...row.paths].join(' ')));
   const totalsKeys: TotalsKey[] = ['policy', 'namespace'];
   if (valuesOf('cluster').length > 1) totalsKeys.push('cluster');
@@ -72,8 +74,8 @@ export function Violations() {
         ))}
         <input
           type="search"
-          placeholder="Search objects and messages"
-          aria-label="Search objects and messages"
+          placeholder="Search"
+          aria-label="Search violations"
           value={words}
           onInput={({ currentTarget }) => setWords(currentTarget.value)}
         />

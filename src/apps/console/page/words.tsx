@@ -17,3 +17,20 @@ export function Words({ text }: { readonly text: string }) {
     </>
   );
 }
+
+/** Text in which backticks enclose a command or a setting. */
+export function Step({ text }: { readonly text: string }) {
+  return (
+    <>
+      {text.split(/`([^`]+)`/).map((part, index) =>
+        index % 2 === 1 ? (
+          <code key={index}>
+            <Words text={part} />
+          </code>
+        ) : (
+          <Words key={index} text={part} />
+        ),
+      )}
+    </>
+  );
+}

@@ -1,4 +1,5 @@
 /** Violations, grouped by workload. */
+import { plural } from '#engine/values';
 import { type ObjectViolation, type ShownAction, showAction } from '#fleet/report';
 import { type Finding, lastSeen, type WorkloadRow } from '../workloads.ts';
 import { minuteText } from './ages.ts';
@@ -15,7 +16,7 @@ const ACTIONS: Readonly<Record<ShownAction, readonly [word: string, tone: string
   Excepted: ['excepted', 'none'],
 };
 
-const COLUMNS = ['Requests', 'Action', 'Policy', 'Clusters', 'First seen (UTC)', 'Last seen (UTC)', 'Message'];
+const COLUMNS = ['Times', 'Action', 'Policy', 'Clusters', 'First seen (UTC)', 'Last seen (UTC)', 'Message'];
 
 /** More are too many to look at. */
 const MOST_WORKLOADS = 100;
@@ -33,15 +34,15 @@ export function WorkloadTable({ workloads, onTry }: Props & { readonly workloads
     <section class="card" aria-label="Violations by workload">
       <table>
         <TableHead columns={COLUMNS} />
-        {shown.map(({ title, findings }) => (
+        {shown.map(({ title, findings, count, countsViolations }) => (
           <tbody key={title}>
             <tr>
               <th scope="rowgroup" colSpan={COLUMNS.length + 1}>
                 <Words text={title} />
+                <small class="hint"> {plural(count, countsViolations ? 'violation' : 'request')}</small>
                 {findings.length > MOST_FINDINGS && (
                   <small class="hint">
-                    {' '}
-                    {MOST_FINDINGS} of {findings.length} messages
+                    , {MOST_FINDINGS} of {findings.length} messages
                   </small>
                 )}
               </th>
@@ -72,7 +73,7 @@ function Row({ finding: { latest, firstSeen, clusters, count }, hasObject, onTry
   const [word, tone] = ACTIONS[showAction(latest)];
   return (
     <tr>
-      <td data-label="Requests">{count}</td>
+      <td data-label="Times">{count}</td>
       <td>
         <span class={`badge ${tone}`}>{word}</span>
       </td>

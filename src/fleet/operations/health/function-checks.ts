@@ -68,6 +68,20 @@ export function trustChecks(fleet: Fleet): readonly HealthCheck[] {
   return fleet.project.certificate === undefined ? [] : [['certificate', check]];
 }
 
+/** Says what `doctor` says of a function that does not answer, with the fix. `undefined` if it answers. Never rejects. */
+export async function outageAdvice(fleet: Fleet): Promise<string | undefined> {
+  const outage = await functionOutage(fleet);
+  if (!outage) return undefined;
+
+  // The fix depends on the error, such as that of a certificate. An answer with a wrong status has none.
+  const error = await fleet.call('/healthz').then(
+    () => new Error(outage.failure),
+    (thrown: unknown) => thrown,
+  );
+  const trusted = await fleet.certificate().catch(() => undefined);
+  return withFix(fleet, trusted, error).catch(({ message }: Error) => `the function cannot be called: ${message}`);
+}
+
 /** A failure whose message has its fix already. */
 class ExplainedError extends Error {}
 

@@ -1,0 +1,23 @@
+/** What `postern console` answers to its page. */
+import type { FleetMatrix } from '#fleet/operations';
+
+export interface CommandReply {
+  readonly code: number;
+  readonly out: string;
+  readonly err: string;
+}
+
+export interface ConfirmedRun extends CommandReply {
+  /** False if the plan has changed since its preview. The other fields are then those of the new preview. */
+  readonly hasRun: boolean;
+  /** After a failure while the function does not answer: what `doctor` says of that. */
+  readonly advice?: string | undefined;
+}
+
+/** Only a check with probes has the further fields. */
+export interface CheckedFleet extends FleetMatrix {
+  /** Set if the policy files differ from what is published, or have an error. */
+  readonly unpublished?: { readonly summary: string; readonly changes: readonly string[] } | undefined;
+  /** Set if a cluster is failing while the function does not answer: what `doctor` says of that. */
+  readonly advice?: string | undefined;
+}
