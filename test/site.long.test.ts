@@ -131,6 +131,7 @@ describe.skipIf(!browserPath)('the site', () => {
       ['External Secrets', 'external-secret-keys'],
       ['Flux', 'flux-service-accounts'],
       ['air-gapped', 'A mirror'],
+      ['audit log', 'Who was denied'],
       ['cost', 'Cost'],
       ['timeout', 'A function that hangs'],
       ['dry run', 'dry run and sync'],
