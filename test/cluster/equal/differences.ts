@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
+import { DEFAULT_TIMEOUT_SECONDS } from '#compiler/webhook';
 import { OLD_SOURCES, STOPS_SENDER, UPGRADE } from './faults.ts';
 import { FACTS, SOURCES } from './story.ts';
 
@@ -103,7 +104,7 @@ function isExpired({ time }, { sentAt }) {
 }
 
 export function isLate({ tookMs }) {
-  return tookMs >= boundMs('late answer') - MARGIN_MS;
+  return tookMs >= 1000 * DEFAULT_TIMEOUT_SECONDS - MARGIN_MS;
 }
 
 /** A result fits an old snapshot, but the store had a newer one. That is no row, and must be rare and pass. */
