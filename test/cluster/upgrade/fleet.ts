@@ -113,6 +113,10 @@ export async function upgrade(fleet) {
   await step('function', () => deploy().then(stopOldFunction));
   await step('sender', async () => {
     await stopOldSender();
+    // Without these settings, prod would be pending until a sync has given it the new defaults.
+    await run(
+      'for name in prefilter mutateFirst; do grep -q ^$name: postern.yaml || echo "$name: false" >> postern.yaml; done',
+    );
     await startSender();
     await run('postern doctor --all');
   });

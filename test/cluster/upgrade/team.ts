@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { expect } from 'vitest';
 import { runWorkflow } from '../production/workflow.ts';
 
-const GIT = 'git -c user.name=test -c user.email=test@example.com -c core.compression=0';
+export const GIT = 'git -c user.name=test -c user.email=test@example.com -c core.compression=0';
 
 /** The project's own repository stands for that on GitHub. `storeVariables` are what the login to AWS gives. */
 export async function teamOf({ run, cwd }, storeVariables) {

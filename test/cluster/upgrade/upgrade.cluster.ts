@@ -11,7 +11,7 @@ import { soon } from '../harness/soon.ts';
 import { startNeighbours } from '../order/neighbours.ts';
 import { openFleet, upgrade, verdict } from './fleet.ts';
 import { banImages, deniedBy, JOIN_MESH, startPodTraffic, WITH_SIDECAR, WITHOUT_SIDECAR } from './pods.ts';
-import { teamOf } from './team.ts';
+import { GIT, teamOf } from './team.ts';
 
 const BANNED = deniedBy('banned-images');
 
@@ -52,15 +52,21 @@ it(`a fleet of ${LAST_RELEASE.version} gives no wrong verdict in its upgrade and
     debug: deniedBy('privileged-containers'),
   });
 
-  // Its sync also gives the project the new default for the order.
-  await step('upgrade', { batch: WITH_SIDECAR }, async () => {
+  await step('upgrade', {}, async () => {
     const configMapTraffic = await upgrade(fleet);
     await configMapTraffic.stop();
-    expect(await mutators()).toBe('0-postern istio-sidecar-injector zzz-postern');
-
     expect(await run('postern add --update')).toMatch(/requests is (updated|up to date)/);
+    expect(await merge('Upgrade')).toMatch(/istio-sidecar-injector mutates pods before postern.*`mutateFirst: true`/);
+  });
+
+  // `upgrade` has written `false`. Without that line, the default holds.
+  await run(`sed -i '/^mutateFirst:/d' postern.yaml`);
+  await run(`${GIT} add .; ${GIT} commit -qm 'Mutate first'`);
+
+  await step('switch the order', { batch: WITH_SIDECAR }, async () => {
     await applyRoles('postern');
-    await merge('Upgrade');
+    await dispatch({ action: 'sync' });
+    expect(await mutators()).toBe('0-postern istio-sidecar-injector zzz-postern');
   });
 
   await step('merge a mistake', { shop: BANNED }, async () => {
@@ -94,7 +100,7 @@ it(`a fleet of ${LAST_RELEASE.version} gives no wrong verdict in its upgrade and
   );
 
   await step('switch back', { batch: WITHOUT_SIDECAR }, async () => {
-    await run(`echo 'mutateFirst: false' >> postern.yaml`);
+    await run(`${GIT} revert --no-edit HEAD; echo 'mutateFirst: false' >> postern.yaml`);
     expect(await merge('Mutate last')).not.toContain('suspended');
     expect(await mutators()).toBe('istio-sidecar-injector postern zzz-postern');
     await run('postern doctor --all && postern verify');
