@@ -1,5 +1,5 @@
 /** Runs a command of the console only if it would still do what its preview showed. */
-import { sha256 } from 'hono/utils/crypto';
+import { createHash } from 'node:crypto';
 import type { ConfirmedRun } from '#apps/console';
 import { readManifests } from '#authoring/files';
 import type { Io } from '#authoring/output';
@@ -20,7 +20,8 @@ export async function runIfAsShown(
 
   const inputs = await readInputs(project, io);
   const plan = await preview();
-  if (plan.code !== 0 || (await sha256(plan.out)) !== shown) return { ...plan, hasRun: false };
+  const digest = createHash('sha256').update(plan.out).digest('hex');
+  if (plan.code !== 0 || digest !== shown) return { ...plan, hasRun: false };
   // A plan for many clusters takes long, and has read its inputs at its start.
   if (inputs !== (await readInputs(await readProject(), io))) return { ...(await preview()), hasRun: false };
 
