@@ -21,6 +21,12 @@ spec:
   matchConditions:
   - name: namespace-is-not-exempt
     expression: "!(request.namespace in ['kube-system'])"
+  # So an outage lets through an Ingress that is only applied again.
+  - name: rules-or-aliases-are-new
+    expression: >-
+      oldObject == null || object.?spec.?rules != oldObject.?spec.?rules ||
+      object.?metadata.?annotations[?'nginx.ingress.kubernetes.io/server-alias'] !=
+        oldObject.?metadata.?annotations[?'nginx.ingress.kubernetes.io/server-alias']
   variables:
   - name: before
     expression: >-

@@ -54,3 +54,36 @@ it('with all shipped mutations, a function that hangs refuses a plain Pod, and o
   expect(callsFor(HARDENED)).not.toContain('fail');
   expect(callsFor(HARDENED).length * timeoutSeconds).toBeLessThan(REQUEST_SECONDS);
 });
+
+const NAMED = { name: 'web', namespace: 'shop' };
+const ingress = (host, annotations = {}) => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'Ingress',
+  metadata: { ...NAMED, annotations },
+  spec: { rules: [{ host }] },
+});
+const route = (host) => ({
+  apiVersion: 'gateway.networking.k8s.io/v1',
+  kind: 'HTTPRoute',
+  metadata: NAMED,
+  spec: { hostnames: [host], parentRefs: [{ name: 'public' }] },
+});
+const ALIAS = { 'nginx.ingress.kubernetes.io/server-alias': 'b.example.com' };
+const PLAIN_POD = { apiVersion: 'v1', kind: 'Pod', metadata: NAMED, spec: HARDENED };
+
+// Flux tries each object again, and applies none if one is refused.
+it.each([
+  ['unique-ingress-hosts', 'an unchanged Ingress', ingress('a.example.com'), ingress('a.example.com'), []],
+  ['unique-ingress-hosts', 'a new host', ingress('b.example.com'), ingress('a.example.com'), ['fail']],
+  ['unique-ingress-hosts', 'a new alias', ingress('a.example.com', ALIAS), ingress('a.example.com'), ['fail']],
+  ['unique-route-hosts', 'an unchanged route', route('a.example.com'), route('a.example.com'), []],
+  ['unique-route-hosts', 'a new host', route('b.example.com'), route('a.example.com'), ['fail']],
+  ['image-signatures', 'a Pod that the Attestor does not cover', PLAIN_POD, undefined, []],
+  ['image-provenance', 'a Pod that the Attestor does not cover', PLAIN_POD, undefined, []],
+])('with %s on Deny, the closed webhook gets %s only if it must', (name, _, object, oldObject, expected) => {
+  const request = buildRequest({ operation: oldObject ? 'UPDATE' : 'CREATE', object, oldObject }, clusterKindsFor({}));
+
+  const { calls } = judgeOfAll([name]).sent(request);
+
+  expect(calls.filter((call) => call === 'fail')).toEqual(expected);
+});

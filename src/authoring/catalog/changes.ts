@@ -173,6 +173,7 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, PolicyChange>>>> 
     'drainable-budgets': SKIPPED_IN_OUTAGE,
     'latest-tag': { stricter: 'with Deny, an outage refuses its violators, because it has `failurePolicy: Fail`' },
     'namespace-labels': SKIPPED_IN_OUTAGE,
+    'unique-ingress-hosts': { changed: 'an update with the same rules and aliases passes in an outage' },
     'namespace-scheduling': { changed: 'its binding selects only the namespaces with the label `node-pool`' },
   },
 };
