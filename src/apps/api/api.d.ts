@@ -103,7 +103,7 @@ export interface Policies {
   decide(manifest: object, options: OwnOperation): Promise<Decision>;
   /**
    * Decides one manifest: defaults, mutations, validations. Throws `UndecidedError` if the verdict depends on a
-   * namespace that the sources lack.
+   * namespace that the sources lack. A mutation that only its labels would select is left out.
    *
    * @example
    * ```ts

@@ -173,6 +173,16 @@ it("does not guess a cluster's labels", async () => {
   expect([await allowed({ env: 'prod' }), await allowed({})]).toEqual([false, true]);
 });
 
+it('needs no Namespace for a policy that reads only its name', async () => {
+  const decideWith = (expression) => compile(yaml(policy('p', expression))).decide(good);
+
+  expect(await decideWith("namespaceObject.metadata.name != 'prod'")).toMatchObject({ allowed: true });
+  expect(await decideWith("namespaceObject.metadata.name == 'prod'")).toMatchObject({ allowed: false });
+  await expect(
+    decideWith("namespaceObject.metadata.name != 'prod' && !('a' in namespaceObject.metadata.labels)"),
+  ).rejects.toThrow(UndecidedError);
+});
+
 it('does not guess a fact', async () => {
   const inProd = policy('names', NOT_BAD, inEnv('prod'));
   await expect(compile(yaml(inProd)).review(review, 'validate')).rejects.toThrow(UndecidedError);

@@ -10,10 +10,14 @@ export function selectedLabels({ matchConstraints, bindings }: CompiledPolicy): 
   });
 }
 
+/** A request has the name of its namespace, so that is never unknown. */
+const NOT_ONLY_THE_NAME = /namespaceObject(?!\.metadata\.name\b)/;
+
 /** Whether a policy can decide differently if the namespace has other labels. */
 export function dependsOnLabels(policy: CompiledPolicy): boolean {
   const selectsByLabel = selectedLabels(policy).some((key) => key !== NAMESPACE_NAME);
-  return selectsByLabel || readsName(expressionsOf(policy), 'namespaceObject');
+  const beyondName = expressionsOf(policy).filter(({ source }) => NOT_ONLY_THE_NAME.test(source));
+  return selectsByLabel || readsName(beyondName, 'namespaceObject');
 }
 
 /** Widens the namespace selectors of a policy and its bindings: only conditions on `labels` remain. */
