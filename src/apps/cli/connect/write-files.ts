@@ -48,7 +48,8 @@ export async function writeConnectionFiles(
   if (file === '-') io.out(text);
   else await writeSecretFile(file, text, isHandWritten ? byHand : applyStep(prepared, file), io);
   if (failure) {
-    io.err(`postern: these webhooks fail open, but they are not checked: ${failure.reason}\n`);
+    const mode = connection.prefilter ? 'refuse only the violators that their prefilter can tell' : 'fail open';
+    io.err(`postern: these webhooks ${mode}, but they are not checked: ${failure.reason}\n`);
     return 3;
   }
   if (isHandWritten) return 0;

@@ -38,7 +38,13 @@ export function connectCluster(
   options: ConnectOptions = {},
 ): Promise<Preparation> {
   const write = { way: 'connect', command: 'connect', replaces: [clusterKey(name)] } as const;
-  return throughGate(fleet, write, (leasedFleet) => connect(leasedFleet, name, changes, options));
+  // `--fail-open` is a way out of an outage, so it must not change the order of mutations too.
+  const opens = async (leasedFleet: Fleet): Promise<boolean> =>
+    changes.failClosed === false && (await readCluster(leasedFleet.store, name)) !== undefined;
+
+  return throughGate(fleet, write, async (leasedFleet) =>
+    connect(leasedFleet, name, changes, { isIncident: await opens(leasedFleet), ...options }),
+  );
 }
 
 interface ConnectOptions extends Pick<ClusterRequest, 'rotates' | 'isIncident' | 'forgets' | 'asksForUrls'> {

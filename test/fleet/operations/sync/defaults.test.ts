@@ -155,3 +155,12 @@ it('`rotate` keeps the mode of a cluster from before the defaults, and `connect`
   expect(codesOf(connected.plan)).toContain('new-defaults');
   expect(await inOutage(world)).toEqual(['refused', 'refused']);
 });
+
+it('`connect --fail-open` gives such a cluster no other default', async () => {
+  const world = await worldWithoutDefaults();
+  world.project.clusters = {};
+
+  const { plan } = await connectCluster(world.fleet(), 'prod', { failClosed: false });
+
+  expect([plan.connection.failClosed, plan.connection.mutateFirst]).toEqual([false, undefined]);
+});
