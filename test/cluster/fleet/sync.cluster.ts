@@ -130,7 +130,8 @@ describe.skipIf(!helm)('sync', () => {
     expect(await run('postern sync', 1)).toContain('another cluster');
     await declare(declared);
     await stopFunction();
-    expect(await verdicts(object('ConfigMap', 'bad'))).toEqual(['admitted', 'admitted', 'refused']);
+    // Only dev has a Deny binding for it.
+    expect(await verdicts(object('ConfigMap', 'bad'))).toEqual(['admitted', 'refused', 'admitted']);
     await run('postern status', 1);
   });
 
@@ -146,7 +147,8 @@ describe.skipIf(!helm)('sync', () => {
         expires: '2099-01-01',
       }),
     ];
-    await declare({ old: {}, dev: {}, prod: {} });
+    const open = { failClosed: false, prefilter: false };
+    await declare({ old: open, dev: open, prod: open });
     await setPolicies(privileged(NATIVE), ...others);
     await run('postern sync');
     await stopFunction();
@@ -210,7 +212,8 @@ describe.skipIf(!helm)('sync', () => {
 
   it('writes manifests that kustomize and Helm render, without access to a cluster', async () => {
     const { run, declare, setPolicies } = await openProject(clusters, helm);
-    await declare({ dev: { kubernetes: '1.31' }, prod: { kubernetes: '1.36' } });
+    const closed = { failClosedWithoutProof: true };
+    await declare({ dev: { kubernetes: '1.31', ...closed }, prod: { kubernetes: '1.36', ...closed } });
     await setPolicies(policy('maps'), mutation('mark'));
     await run('KUBECONFIG=/dev/null postern sync --out clusters');
     const token = async (name) => /POSTERN_TOKEN: "?([^"\s]+)/.exec(await run(`cat .postern/clusters/${name}.yaml`))[1];

@@ -84,7 +84,8 @@ it.skipIf(!(await programsOf(CONTROLLERS_VERSION)))('an outage refuses violators
   await running(usual);
 
   const project = await openProject({ prod: cluster });
-  await project.declare({ prod: { prefilter: true } });
+  // By default, an outage would also refuse the Pods that need secure-defaults (default-outage.cluster.ts).
+  await project.declare({ prod: { failClosed: false } });
   const rules = [...shippedDenying(POLICIES, 200), ...OWNED_ROLES];
   await project.setPolicies(rules);
   await project.run('postern check --context prod --draft-exceptions 2099-03-31 > drafts.yaml');
