@@ -103,7 +103,7 @@ it('the roles renew a token, and allow no more than their jobs need', async () =
   await kubectl('-n postern delete serviceaccount postern-facts');
   const { name, namespace, annotations } = account.metadata;
   await kubectl('create -f -', JSON.stringify({ ...account, metadata: { name, namespace, annotations } }));
-  await soon(async () => expect(await verdict()).toContain('created'));
+  await soon(async () => expect(await verdict()).toContain('the function may not read'));
   expect(await run('postern sync')).toContain('renew the credentials');
   expect(await verdict()).toContain('denied request');
 

@@ -83,7 +83,7 @@ describe.skipIf(!helm)('exported files', () => {
     const project = await openProject({ prod: cluster }, helm);
     await project.setPolicies(...POLICIES, mutation('mark', "'$$'", onlyFor('mutation')));
     for (const prefilter of [false, true]) {
-      await project.declare({ prod: { kubernetes: '1.36', prefilter } });
+      await project.declare({ prod: { kubernetes: '1.36', prefilter, failClosedWithoutProof: true } });
       await project.run('postern sync --out clusters');
       const text = await exported(project);
       expect(text.includes('postern/prefilter')).toBe(prefilter);
@@ -104,7 +104,8 @@ describe.skipIf(!helm)('exported files', () => {
     await project.declare({ prod: { kubernetes: '1.36', facts: 'snapshot' } });
     await project.run('postern publish && postern connect prod');
     await expectUnchanged(await project.run('cat prod-webhooks.yaml'));
-    await project.run('postern sync --out clusters');
+    // The server-side apply has taken away the annotation by which kubectl would remove the webhooks of that file.
+    await project.run('kubectl delete -f prod-webhooks.yaml && postern sync --out clusters');
     await expectUnchanged(await exported(project));
     const scope = {
       namespaces: false,
