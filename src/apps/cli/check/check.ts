@@ -31,6 +31,7 @@ import { DRAFT_FILE_FLAGS, draftFiles } from './draft-flags.ts';
 import { FILE_FLAGS, fileOptions } from './file-flags.ts';
 import { type JudgingCluster, judgingCluster } from './judging-cluster.ts';
 import { openCheck } from './open-check.ts';
+import { outageSettings } from './outage-settings.ts';
 import { policiesOfDigest } from './policy-source.ts';
 import { TARGET_FLAGS, targetOptions } from './targets.ts';
 
@@ -145,8 +146,10 @@ export const checkVerb: Verb = defineVerb({
     );
     if (expires !== undefined)
       return draftExceptions(targets, policies, { ...(await draftOptions(expires)), files }, io);
-    if (args.given('outage'))
-      return checkOutage(targets, policies, { options: await outageOptions(), isJson: format === 'json' }, io);
+    if (args.given('outage')) {
+      const outage = { ...(await outageOptions()), ...(await outageSettings(args, judging, io)) };
+      return checkOutage(targets, policies, { options: outage, isJson: format === 'json' }, io);
+    }
     if (format === 'yaml') return printManifests(targets, policies, io);
     if (!line && !args.given('explain')) return checkObjects(targets, policies, format, io);
 

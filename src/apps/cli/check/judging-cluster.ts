@@ -3,9 +3,7 @@
 import type { LoggedReview, OutageOptions } from '#authoring/check';
 import type { Io } from '#authoring/output';
 import { parseCluster, type ViewRequest, withoutNamespaces } from '#authoring/simulate';
-import { PREFILTER_SINCE } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
-import { DEFAULT_VERSION, minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, decidingLike } from '#engine/policy';
 import { readCluster } from '#fleet/operations/documents/clusters.ts';
 import { connectionOf, namespacesWithoutPolicies } from '#fleet/operations/documents/connection.ts';
@@ -15,7 +13,6 @@ import {
   openProjectStore,
   type Project,
   storedWebhookSettings,
-  type WebhookSettings,
   webhookSettingsOf,
 } from '#fleet/project';
 import { BundleError, isName, StoreError } from '#runtime/bundle';
@@ -28,7 +25,7 @@ export interface JudgingCluster extends Pick<ViewRequest, 'declared'> {
   readonly view: ViewRequest;
   /** The cluster's version: from the flags, else from postern.yaml, else as the store has recorded it. */
   readonly kubernetes: string | undefined;
-  /** How its webhooks are generated for `enforced`. Without a cluster, as for the project's clusters. */
+  /** How its webhooks are generated for `enforced`. outage-settings.ts corrects that for a cluster that is not declared. */
   readonly webhooks: OutageOptions;
   /** The policies as the cluster enforces them. Throws `InputError`. */
   enforced(compiled: CompiledPolicies): CompiledPolicies;
@@ -58,26 +55,7 @@ export async function judgingCluster(
   if (settings && kubernetes === undefined)
     io.err(`the version of ${name} is not known, so the default decides: set its \`kubernetes\` in postern.yaml\n`);
   const view = settings ? { ...request, declared: { ...request.declared, [name]: settings } } : request;
-  const judging = { ...judgingLike(view, settings, kubernetes, project, io), declared: request.declared };
-  if (settings) return judging;
-
-  return { ...judging, webhooks: { ...judging.webhooks, ...strictestSettings(project, given) } };
-}
-
-/**
- * Returns the settings under which an outage refuses whatever it refuses in some cluster of postern.yaml. Without a
- * declared cluster, they are the defaults. `given` is the version from the flags.
- */
-function strictestSettings(project: Project | undefined, given: string | undefined): WebhookSettings {
-  const all = Object.values(project?.clusters ?? {}).map((settings) => {
-    const { failClosed, prefilter, mutateFirst } = webhookSettingsOf(project, settings);
-    const isTooOld = minorOf(given ?? settings.kubernetes ?? DEFAULT_VERSION) < PREFILTER_SINCE;
-    return { failClosed, prefilter: prefilter && !isTooOld, mutateFirst };
-  });
-
-  const closed = all.filter(({ failClosed }) => failClosed);
-  const strictest = closed.find(({ prefilter }) => !prefilter) ?? closed[0] ?? all.find(({ prefilter }) => prefilter);
-  return strictest ?? all[0] ?? webhookSettingsOf(project, undefined);
+  return { ...judgingLike(view, settings, kubernetes, project, io), declared: request.declared };
 }
 
 function viewOfLine(request: ViewRequest, line: LoggedReview): ViewRequest {

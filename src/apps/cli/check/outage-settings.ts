@@ -1,0 +1,87 @@
+/** Chooses the settings of the webhooks for `check --outage`, if it is not for one cluster of postern.yaml. */
+import type { Io } from '#authoring/output';
+import { parseCluster } from '#authoring/simulate';
+import { PREFILTER_SINCE } from '#compiler/webhook';
+import { InputError } from '#engine/diagnostics';
+import { DEFAULT_VERSION, minorOf } from '#engine/kubernetes';
+import { readClusters } from '#fleet/operations/documents/clusters.ts';
+import { connectionOf, declarationOf } from '#fleet/operations/documents/connection.ts';
+import {
+  CONNECT_DEFAULTS,
+  findProject,
+  openProjectStore,
+  type Project,
+  type WebhookSettings,
+  webhookSettingsOf,
+} from '#fleet/project';
+import { BundleError, StoreError } from '#runtime/bundle';
+import type { Arguments } from '../arguments.ts';
+import { readChosenProject } from '../project-flag.ts';
+import type { JudgingCluster } from './judging-cluster.ts';
+
+/** A cluster with the settings that its next `sync` or `connect` gives it. */
+interface Candidate extends WebhookSettings {
+  readonly name: string;
+  readonly context: string;
+  readonly kubernetes: string | undefined;
+}
+
+/**
+ * Returns the settings of the cluster that the flags name. Without such a cluster, they are those under which an outage
+ * refuses whatever it refuses in some cluster of the project. It is empty if `judging` has the right ones already.
+ */
+export async function outageSettings(
+  args: Arguments<'context' | 'project'>,
+  judging: JudgingCluster,
+  io: Io,
+): Promise<Partial<WebhookSettings>> {
+  const project = (await findProject(args.text('project'))) ? await readChosenProject(args) : undefined;
+  const { cluster: name = '' } = parseCluster(judging.view);
+  if (!project || Object.hasOwn(project.clusters, name)) return {};
+
+  // The check of a pull request often has no access to the store, so that is read only if it is needed.
+  const declared = declaredClusters(project);
+  const needsStore = declared.length === 0 || name !== '' || args.text('context') !== undefined;
+  const connected = needsStore ? await connectedClusters(project, io) : [];
+
+  const all = [...declared, ...connected];
+  const named = all.filter((cluster) => cluster.name === name || cluster.context === args.text('context'));
+  return strictest(named.length > 0 ? named : all, judging.kubernetes);
+}
+
+function declaredClusters(project: Project): readonly Candidate[] {
+  return Object.entries(project.clusters).map(([name, settings]) => {
+    const { context = name, kubernetes } = settings;
+    return { name, context, kubernetes, ...webhookSettingsOf(project, settings) };
+  });
+}
+
+/** Lists the clusters that only the store knows. If it cannot be read, that is only a note. */
+async function connectedClusters(project: Project, io: Io): Promise<readonly Candidate[]> {
+  try {
+    const { clusters } = await readClusters(await openProjectStore(project, io));
+    const undeclared = [...clusters].filter(([name]) => !Object.hasOwn(project.clusters, name));
+    return undeclared.map(([name, cluster]) => ({
+      name,
+      context: connectionOf(name, cluster).context,
+      kubernetes: cluster.kubernetes,
+      ...webhookSettingsOf(project, declarationOf(project, name, cluster), CONNECT_DEFAULTS),
+    }));
+  } catch (error) {
+    if (!(error instanceof InputError || error instanceof StoreError || error instanceof BundleError)) throw error;
+    io.err(`the clusters of \`postern connect\` are not checked: ${error.message}\n`);
+    return [];
+  }
+}
+
+/** `given` is the version from the flags. */
+function strictest(clusters: readonly Candidate[], given: string | undefined): Partial<WebhookSettings> {
+  const all = clusters.map(({ failClosed, prefilter, mutateFirst, kubernetes }) => {
+    const isTooOld = minorOf(given ?? kubernetes ?? DEFAULT_VERSION) < PREFILTER_SINCE;
+    return { failClosed, prefilter: prefilter && !isTooOld, mutateFirst };
+  });
+
+  const closed = all.filter(({ failClosed }) => failClosed);
+  const withPrefilter = all.find(({ prefilter }) => prefilter);
+  return closed.find(({ prefilter }) => !prefilter) ?? closed[0] ?? withPrefilter ?? all[0] ?? {};
+}
