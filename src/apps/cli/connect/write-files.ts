@@ -71,8 +71,8 @@ export async function writeConnectionFiles(
 const MODES: ReadonlySet<string> = new Set(['fail', 'prefilter', 'mutateFirst']);
 
 /** Whether the user lets a connected cluster fail open. That is a way out of an outage, so it needs no probe. */
-function opensCluster({ plan: { before, connection } }: Preparation): boolean {
-  return before !== undefined && connection.failClosed === false && !connection.isRotating;
+function opensCluster({ plan: { before, connection, request } }: Preparation): boolean {
+  return before !== undefined && connection.failClosed === false && !request.rotates;
 }
 
 /** Whether the cluster was not read this time, and had hand-written webhooks before. */

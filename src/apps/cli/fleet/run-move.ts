@@ -16,6 +16,8 @@ import type { Arguments, Flag } from '../arguments.ts';
 import { FLEET_FLAGS } from '../fleet-flags.ts';
 import { warnOfRollback } from '../migrate/move-warnings.ts';
 
+const OLD_RULES = 'an outage still follows the rules from before this change, until';
+
 export const MOVE_FLAGS = {
   ...FLEET_FLAGS,
   'dry-run': { help: 'show what would change, and change nothing' },
@@ -39,13 +41,18 @@ export async function runMove(
     io.err(`cannot tell what an outage would do now; see \`postern status\`: ${error.message}\n`);
     return [[], []];
   });
+  const isDeclared = (name: string): boolean => Object.hasOwn(fleet.project.clusters, name);
   const lines = [
     ...unfinishedRollback(plan, isDryRun),
     ...plan.held.map((reader) => heldText(reader, intent.channel)),
     ...candidateLines(plan, isDryRun),
     ...moveLines(plan, isDryRun),
     ...clusterLines(plan),
-    ...group(`an outage still follows the rules from before this change, until ${plan.sync}`, outdated),
+    ...group(`${OLD_RULES} ${plan.sync}`, outdated.filter(isDeclared)),
+    ...group(
+      `${OLD_RULES} you run \`postern connect <name>\` again, and apply its file`,
+      outdated.filter((name) => !isDeclared(name)),
+    ),
     ...group('gains a Deny binding, but fails open, so an outage of the function admits its violators', open),
     ...(isDryRun ? ['dry run: nothing was published'] : []),
   ];

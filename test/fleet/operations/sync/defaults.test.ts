@@ -1,9 +1,11 @@
 /** When a cluster gets the defaults of `failClosed`, `prefilter` and `mutateFirst`, and what the user is told. */
 import { expect, it } from 'vitest';
-import { connectCluster, openDenials, readCluster, rotateToken } from '#fleet/operations';
+import { writeConnectionFiles } from '#apps/cli/connect/write-files.ts';
+import { connectCluster, diagnose, openDenials, readCluster, rotateToken } from '#fleet/operations';
 import { saveCluster } from '#fleet/operations/deliver/record.ts';
 import { connectionOf } from '#fleet/operations/documents/connection.ts';
 import { without } from '#fleet/operations/without.ts';
+import { testIo } from '../../../support/fake-io.ts';
 import { mutation, policy } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet } from '../exported-fleet.ts';
 import { createWorld, fileOf } from '../world.ts';
@@ -163,4 +165,36 @@ it('`connect --fail-open` gives such a cluster no other default', async () => {
   const { plan } = await connectCluster(world.fleet(), 'prod', { failClosed: false });
 
   expect([plan.connection.failClosed, plan.connection.mutateFirst]).toEqual([false, undefined]);
+});
+
+it('after a publish from Warn to Deny, `doctor` says that an outage admits violators until the next `connect`', async () => {
+  const world = await createWorld();
+  // Without TLS, the checks of the function open no connection.
+  world.project.url = 'http://127.0.0.1';
+  const warnings = async () =>
+    (await diagnose(world.fleet(), 'prod')).clusters[0].findings.filter(({ check }) => check === 'outage');
+  await world.publish([policy('p', undefined, { binding: { validationActions: ['Warn'] } })]);
+  await world.connect('prod');
+
+  await world.publish(RULES);
+  expect(await warnings()).toMatchObject([
+    { message: expect.stringMatching(/admits violators of p: .*postern connect prod/) },
+  ]);
+
+  await world.connect('prod');
+  expect([await warnings(), await inOutage(world)]).toEqual([[], ['refused', 'refused']]);
+});
+
+it('`connect --fail-open` writes its file in an outage, also during a rotation', async () => {
+  const world = await createWorld();
+  await world.publish(RULES);
+  await world.connect('prod');
+  await rotateToken(world.fleet(), 'prod', {});
+  world.app = undefined;
+  const io = testIo();
+
+  const prepared = await connectCluster(world.fleet(), 'prod', { failClosed: false });
+
+  expect(await writeConnectionFiles(prepared, world.project, '-', io)).toBe(3);
+  expect(io.output()).toContain('kind: ValidatingWebhookConfiguration');
 });
