@@ -94,11 +94,14 @@ function fewerCallsText({ mutateFirst, entries }: TimedRouting): string {
     : 'give the mutations fewer different selectors';
 }
 
+/** A cold start on Lambda takes more than one second, and a late answer refuses the request. */
+const SHORTEST_ADVISED_SECONDS = 2;
+
 /** Builds the warning. Its help names the longest timeout with which the chain would fit, if there is one. */
 function timeoutWarning(message: string, { weight }: CallChain<Wait>, routing: TimedRouting): Diagnostic {
   const fitting = Math.floor((REQUEST_SECONDS - 1) / weight);
   const remedies = [
-    ...(fitting >= 1 ? [`set \`timeoutSeconds: ${fitting}\` in postern.yaml`] : []),
+    ...(fitting >= SHORTEST_ADVISED_SECONDS ? [`set \`timeoutSeconds: ${fitting}\` in postern.yaml`] : []),
     fewerCallsText(routing),
   ];
   const help = `${remedies.join(', or ')} (docs/guides/fail-modes.md#a-function-that-hangs)`;

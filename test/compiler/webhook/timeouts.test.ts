@@ -106,8 +106,8 @@ const SELECTED = { checks: { namespace: [has('env')], access: [] } };
 const OF_NAMESPACES = { terms: [term(rule('pods')), term(rule('namespaces'))] };
 
 it.each([
-  ['17 calls', times(17, () => timed(2)), undefined, /^set `timeoutSeconds: 1` .*, or let `mutateFirst/],
-  ['34 calls', times(34, () => timed(1)), undefined, /^let `mutateFirst/],
+  ['16 calls', times(16, () => timed(3)), undefined, /^set `timeoutSeconds: 2` .*, or let `mutateFirst/],
+  ['17 calls, which only a second would fit', times(17, () => timed(2)), undefined, /^let `mutateFirst/],
   [
     'joined calls',
     [timed(17, SELECTED), timed(17, OF_NAMESPACES), timed(17, { ...SELECTED, ...OF_NAMESPACES, phase: 'validate' })],
