@@ -6,4 +6,8 @@ const NO_RESERVE: Reserve = { time: '1970-01-01T00:00:00Z', objects: {} };
 // With `catch`, esbuild and so Wrangler accept the import of a file that does not exist.
 export const reserve: Reserve = await import('./reserve.local.mjs')
   .then((module) => module.default)
-  .catch(() => NO_RESERVE);
+  .catch((error: unknown) => {
+    // A damaged reserve must be noticed now, and not in an outage.
+    if (error instanceof SyntaxError) throw error;
+    return NO_RESERVE;
+  });

@@ -57,6 +57,7 @@ async function dev(root: string, io: Io): Promise<ExitCode> {
     POSTERN_PUBLIC_KEYS: signer.publicKey,
     POSTERN_REFRESH_SECONDS: String(LIVE_REFRESH_SECONDS),
     POSTERN_LOG_LEVEL: 'info',
+    POSTERN_LOG_USERS: process.env['POSTERN_LOG_USERS'] ?? 'false',
   };
 
   const start = args.given('lambda') ? startLambda : startWorker;
