@@ -174,7 +174,10 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, PolicyChange>>>> 
     'latest-tag': { stricter: 'with Deny, an outage refuses its violators, because it has `failurePolicy: Fail`' },
     'namespace-labels': SKIPPED_IN_OUTAGE,
     'unique-ingress-hosts': { changed: 'an update with the same rules and aliases passes in an outage' },
-    'namespace-scheduling': { changed: 'its binding selects only the namespaces with the label `node-pool`' },
+    'namespace-scheduling': {
+      changed:
+        'its binding selects only the namespaces with the label `node-pool`, so rename that there if you use another',
+    },
   },
 };
 

@@ -40,7 +40,7 @@ it.skipIf(!debian)('each query has a value above zero', async () => {
     { prod },
     join(debian, 'usr/bin'),
   );
-  await declare({ prod: { facts: 'snapshot', prefilter: true, timeoutSeconds: 2 } });
+  await declare({ prod: { facts: 'snapshot', failClosed: false, timeoutSeconds: 2 } });
   const LABELLED = "'team' in namespaceObject.metadata.labels";
   await setPolicies(
     policy('maps'),

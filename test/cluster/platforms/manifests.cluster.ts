@@ -51,7 +51,7 @@ it.each<readonly [string, () => Promise<string>, number]>([
           }),
         ],
       }),
-    6,
+    7,
   ],
 ])('%s', async (_, read, count) => {
   const applied = await cluster.kubectl(['apply', '--validate=strict', '-f', '-'], await read());
