@@ -59,8 +59,8 @@ it('only the messages of hidden commands name a hidden command', () => {
     /apps\/cli\/((connect\/(connect|rotate|facts|clusters|explain|write-files|flags)|fleet\/(given-bundle|publish|pull|reserve|verify)|check\/(diff|upgrade-check)|migrate\/export|editor\/lsp|pages\/playground|compile|inspect|eval|completion))\.ts|sync\/by-hand\.ts|scaffold\/files\.ts/;
   // Only `rotate` can end the old token of a cluster that no sync reaches.
   const hidden = namesIn(HIDDEN).filter((name) => name !== 'rotate');
-  // Only `facts watch` renews the snapshot of a cluster in which postern can install no sender.
-  const hint = new RegExp(`postern (?!facts watch)(${hidden.join('|')})\\b(?!-)`);
+  // Only `facts watch` and `facts push` stand in for the sender of a cluster in which postern can install none.
+  const hint = new RegExp(`postern (?!facts watch|facts push)(${hidden.join('|')})\\b(?!-)`);
   const files = readdirSync('src', { recursive: true }).filter((name) => /\.tsx?$/.test(name) && !ofHidden.test(name));
   const code = (name) => readFileSync(`src/${name}`, 'utf8').replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*/gm, '');
   expect(files.filter((name) => hint.test(code(name)))).toEqual([]);

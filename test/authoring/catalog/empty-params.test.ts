@@ -1,4 +1,4 @@
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runPostern } from '../../support/run-postern.ts';
@@ -26,8 +26,13 @@ it('add --enforce does not warn once the params list something', async () => {
 
 it('the plan for a pull request says so too', async () => {
   const project = temporaryFolder('empty-params-plan');
-  await runPostern(['init', project, '--out', 'out']);
-  appendFileSync(join(project, 'postern.yaml'), 'clusters: {prod: {kubernetes: "1.34"}}\n');
+  const settings = {
+    store: 'store',
+    url: 'https://127.0.0.1:1',
+    out: 'out',
+    clusters: { prod: { kubernetes: '1.34' } },
+  };
+  writeFileSync(join(project, 'postern.yaml'), JSON.stringify(settings));
   await add(join(project, 'policies'), '--deny');
 
   const { out, err } = await runPostern(['sync', '--project', project, '--dry-run', '--deployed', '-o', 'markdown']);

@@ -128,7 +128,7 @@ it('an admission sums up its excepted violations', async () => {
 
 it.each([
   { listsMatches: true, matched: ['ran', 'patched'], username: 'jane' },
-  { listsMatches: false, matched: undefined, username: undefined },
+  { listsMatches: false, matched: undefined, username: 'jane' },
 ])('the policies that have matched are listed on request: $listsMatches', async ({ listsMatches, ...expected }) => {
   const records = [
     { policy: 'skipped', field: 'spec.matchConditions[0].expression' },

@@ -273,7 +273,7 @@ it('by default, a task fails closed and lists no matches', async () => {
   const answer = await decide({});
 
   expect(answer.kind).toBe('undecided');
-  expect(answer).not.toHaveProperty('username');
+  expect(answer).not.toHaveProperty('matched');
 });
 
 describe('the report of a probe', () => {
