@@ -1,5 +1,5 @@
 /** The playground in a real browser. Set CHROMIUM to the path of one if it is not found. */
-import { copyFile, readFile } from 'node:fs/promises';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
@@ -11,7 +11,7 @@ import { decodeFragment, encodeFragment } from '#apps/console/link.ts';
 import { FIRST_SITUATION } from '#apps/console/page/first-situation.ts';
 import { type PageServer, servePages } from '#apps/console/server.ts';
 import { testIo } from '../../support/fake-io.ts';
-import { exception, mutation, object, policy } from '../../support/fixtures/manifests.ts';
+import { add, exception, mutation, object, patching, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { browserPath, launchBrowser } from './browser.ts';
@@ -198,6 +198,49 @@ describe.skipIf(!browserPath)('the playground', () => {
     await copyFile('policies/unique-ingress-hosts/policy.yaml', join(folder, 'policy.yaml'));
     await copyFile('policies/unique-ingress-hosts/deny.yaml.off', join(folder, 'binding.yaml'));
     expect(await runPostern(['test', folder])).toMatchObject({ code: 0, out: '1 passed, 0 failed\n' });
+  });
+
+  const PODS = { resources: ['pods'] };
+  const textOf = (items) => items.map((item) => JSON.stringify(item)).join('\n---\n');
+
+  it.each([
+    ['a removal', patching('p', "[JSONPatch{op: 'remove', path: '/spec/nodeSelector'}]", PODS)],
+    ['an appended sidecar', patching('p', add('/spec/containers/-', "{'name': 'b', 'image': 'b'}"), PODS)],
+  ])('saves a test for %s, which passes, and fails when the policy does nothing', async (_, manifests) => {
+    const page = await openWith({ cluster: textOf(manifests), object: `${POD}  nodeSelector: {disk: ssd}\n` });
+    const folder = temporaryFolder('saved');
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'Save as test' }).click(),
+    ]);
+    await download.saveAs(join(folder, 'tests.yaml'));
+    const exitCodeWith = async (policies) => {
+      await writeFile(join(folder, 'policy.yaml'), policies);
+      return (await runPostern(['test', folder])).code;
+    };
+
+    expect(await exitCodeWith(textOf(manifests))).toBe(0);
+    expect(await exitCodeWith(textOf(manifests).replace('"pods"', '"services"'))).toBe(1);
+  });
+
+  it('gives a param without a namespace a warning and a verdict that agree', async () => {
+    const param = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'limits' } };
+    const reading = policy('p', 'true', { ...PODS, ...withParam({ name: 'limits' }) });
+    const page = await openWith({ cluster: textOf([...reading, param]), object: POD });
+
+    await page.getByText('no policy finds it').first().waitFor();
+    expect(await page.locator('.answer').textContent()).toContain('no params found');
+  });
+
+  it('allows the request of an example whose value needs its quotes', async () => {
+    const page = await open();
+    await page.getByRole('button', { name: 'Examples' }).click();
+    await page.getByRole('button', { name: /^plain-text-secrets/ }).click();
+    const label = 'references, files and switches';
+    await page.getByRole('combobox').filter({ hasText: label }).selectOption({ label });
+
+    await page.getByRole('status').getByText('Allowed').waitFor();
+    expect(await page.getByRole('textbox', { name: 'The object, as YAML' }).textContent()).toMatch(/["']yes["']/);
   });
 
   it('says that the Pods of a workload would be denied', async () => {

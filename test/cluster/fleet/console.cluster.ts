@@ -93,3 +93,29 @@ it.skipIf(!browserPath)('says what is true, and a button does only what its prev
   await click('Update the clusters', dialog);
   await see(/The command has failed.*check that the function runs/, dialog.getByRole('alert'));
 });
+
+it.skipIf(!browserPath)('advises a push for an audit without a sender, and follows a renamed context', async () => {
+  const { run, start, declare, cwd } = await openProject({ prod });
+  await run('kubectl --context prod run old --image=app:latest');
+  await declare({ prod: { audit: true } });
+  await run('postern sync');
+  await start('postern console > >(tee ../address)');
+  const address = await soon(async () => /http\S+/.exec(await readFile(join(cwd, '../address'), 'utf8'))[0]);
+
+  const browser = await launchBrowser();
+  onTestFinished(() => browser.close());
+  const page = await browser.newPage();
+  page.setDefaultTimeout(60_000);
+  const click = (name) => page.getByRole('button', { name, exact: true }).first().click();
+
+  await page.goto(address);
+  await click('Workloads');
+  await page.getByText('postern facts push prod').first().waitFor();
+
+  await run('postern facts push prod && kubectl config rename-context prod renamed');
+  await declare({ prod: { audit: true, context: 'renamed' } });
+  await click('Reload');
+  await click('Explain');
+  await page.getByRole('dialog').getByText('kind: Exception').first().waitFor();
+  expect(await page.getByRole('dialog').textContent()).not.toContain('does not exist');
+});
