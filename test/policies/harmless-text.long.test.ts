@@ -89,11 +89,11 @@ it.each(FAULTY)('a policy with the warning %s keeps it', (code, manifests) => {
   for (const [name, add] of Object.entries(ADDITIONS)) expect(analyse(addTo(manifests, add)), name).toEqual(plain);
 });
 
-it('a function and a sender of 0.10.0 keep what they take for read, but no snapshot has the roles', () => {
+it('the words of a string ask for no fact, and for no right of an audit', () => {
   const compiled = compile([policy('named', `object.metadata.name != '${WORDS}'`)]);
 
-  expect(scopeOf(compiled)).toMatchObject({ namespaces: true, access: false });
-  expect(JSON.stringify(auditRights('audit', [compiled], []))).toContain('clusterrolebindings');
+  expect(scopeOf(compiled)).toMatchObject({ namespaces: false, access: false });
+  expect(JSON.stringify(auditRights('audit', [compiled], []))).not.toContain('clusterrolebindings');
 });
 
 it('an expression without code counts as reading what it names', () => {

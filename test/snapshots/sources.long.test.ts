@@ -103,7 +103,7 @@ describe('without a sender', () => {
     results.length = 0;
     expect(await cluster.ask('patch', 'bad')).toMatchObject({
       object: { metadata: { annotations: { patch: 'gpu' } } },
-      warnings: [expect.stringContaining('720 hours old')],
+      warnings: [expect.stringContaining('30 days old')],
     });
     expect(results).toEqual(['unavailable']);
   });

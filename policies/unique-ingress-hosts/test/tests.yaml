@@ -90,3 +90,29 @@ tests:
     metadata: {name: web, namespace: blog, annotations: {nginx.ingress.kubernetes.io/server-alias: "www.example.com, Shop.example.com"}}
     spec: {rules: [{host: blog.example.com}]}
   expect: {violations: ["the host shop.example.com is used in another namespace"]}
+
+- name: an update that changes no rule and no alias
+  oldObject:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: blog}
+    spec: {rules: [{host: shop.example.com}]}
+  object:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: blog, labels: {team: blog}}
+    spec: {rules: [{host: shop.example.com}]}
+  expect: {allowed: true, violations: []}
+
+- name: an update that takes a host as an alias alone
+  oldObject:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: blog}
+    spec: {rules: [{host: blog.example.com}]}
+  object:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: blog, annotations: {nginx.ingress.kubernetes.io/server-alias: shop.example.com}}
+    spec: {rules: [{host: blog.example.com}]}
+  expect: {violations: ["the host shop.example.com is used in another namespace"]}
