@@ -1,11 +1,11 @@
-/** The sender of snapshots: its rights, its retries, and clusters of an older postern. */
+/** The sender of snapshots: its rights, its retries, and the records of an older store format. */
 
 import { randomBytes } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { errorOfKubectl } from '#cluster-client/cluster-error.ts';
 import { changeCluster, diagnose, readCluster, sendFacts } from '#fleet/operations';
-import { factsKey, moveChannel, readChannel, signedStore, toBytes } from '#runtime/bundle';
+import { DOCUMENT_FORMAT, factsKey, moveChannel, readChannel, signedStore, toBytes } from '#runtime/bundle';
 import { functionStore } from '#runtime/store/function.ts';
 import { watchFacts } from '#sender';
 import { sendStatus } from '#sender/send-probe.ts';
@@ -60,7 +60,7 @@ it('gives up when another sender is always first', async () => {
   expect(writes).toBe(3);
 });
 
-it('sends the first format for a cluster of b642035, whose function may be old or out of reach', async () => {
+it('sends the facts of a cluster whose record and channel are of b642035', async () => {
   prod.put(object('ConfigMap', 'p'), object('ConfigMap', 'next', 'other'), object('Secret', 's'));
   const reading = (name, kind) => policy(name, 'params != null', withParam({ name, namespace: 'default' }, kind));
   await world.publish([policy('frozen', 'namespaceObject != null'), reading('p'), reading('s', 'Secret')]);
@@ -73,49 +73,43 @@ it('sends the first format for a cluster of b642035, whose function may be old o
   await sendFacts(world.fleet(), 'prod');
   const named = (...names) =>
     names.map((name) => expect.objectContaining({ metadata: expect.objectContaining({ name }) }));
-  expect(JSON.parse(gunzipSync((await world.store.get(factsKey('prod'))).bytes))).toEqual({
-    facts: 1,
+  expect(JSON.parse(gunzipSync((await world.store.get(factsKey('prod'))).bytes))).toMatchObject({
+    facts: 2,
     time: expect.any(String),
     namespaces: named('default', 'kube-system'),
     params: { 'v1/ConfigMap': named('p', 'next') },
   });
 });
 
-it.each([
-  [8, []],
-  [7, expect.stringContaining('too large')],
-])(
-  'for a function of format %d, a param that is too large for the store routes denies, also under fail-open',
-  async (documents, failures) => {
-    await world.sync([policy('maps', 'params != null', withParam({ name: 'p', namespace: 'default' }))], {
-      allowFailing: true,
-    });
-    const [signer, before] = [await newSigner(), await readCluster(world.store, 'prod')];
-    await changeCluster(world.store, 'prod', before, { ...before, keys: [signer.publicKey] });
-    const fetch = async (url, init) => world.app.fetch(new Request(url, init));
-    const routes = functionStore({
-      url: world.project.url,
-      cluster: 'prod',
-      signers: async () => [signer],
-      fetch,
-      now: world.now,
-    });
-    const call = async () => ({ status: 200, text: JSON.stringify({ documents }) });
-    const sender = world.fleet({
-      call,
-      signer,
-      store: signedStore(routes, { trusted: world.project.publicKeys, signer }),
-    });
-    const verdictWith = async (bytes) => {
-      prod.put(object('ConfigMap', 'p', 'default', { data: { noise: randomBytes(bytes).toString('base64') } }));
-      world.tick(301);
-      const sent = await sendFacts(sender, 'prod').catch(({ message }) => message);
-      return [sent.failures ?? sent, await world.verdict('prod', 'ConfigMap', 'good')];
-    };
-    expect(await verdictWith(4_300_000)).toEqual([failures, 'denied']);
-    expect(await verdictWith(10)).toEqual([[], 'admitted']);
-  },
-);
+it('a param that is too large for the store routes denies, also under fail-open', async () => {
+  await world.sync([policy('maps', 'params != null', withParam({ name: 'p', namespace: 'default' }))], {
+    allowFailing: true,
+  });
+  const [signer, before] = [await newSigner(), await readCluster(world.store, 'prod')];
+  await changeCluster(world.store, 'prod', before, { ...before, keys: [signer.publicKey] });
+  const fetch = async (url, init) => world.app.fetch(new Request(url, init));
+  const routes = functionStore({
+    url: world.project.url,
+    cluster: 'prod',
+    signers: async () => [signer],
+    fetch,
+    now: world.now,
+  });
+  const call = async () => ({ status: 200, text: JSON.stringify({ documents: DOCUMENT_FORMAT }) });
+  const sender = world.fleet({
+    call,
+    signer,
+    store: signedStore(routes, { trusted: world.project.publicKeys, signer }),
+  });
+  const verdictWith = async (bytes) => {
+    prod.put(object('ConfigMap', 'p', 'default', { data: { noise: randomBytes(bytes).toString('base64') } }));
+    world.tick(301);
+    const sent = await sendFacts(sender, 'prod').catch(({ message }) => message);
+    return [sent.failures ?? sent, await world.verdict('prod', 'ConfigMap', 'good')];
+  };
+  expect(await verdictWith(4_300_000)).toEqual([[], 'denied']);
+  expect(await verdictWith(10)).toEqual([[], 'admitted']);
+});
 
 describe('doctor', () => {
   const KEY = 'Deployment postern/postern-facts';
