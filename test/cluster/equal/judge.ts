@@ -127,6 +127,7 @@ function describeFault({ story, suspects }) {
       `${JSON.stringify(native.request)} (${row})`,
       `  native: ${outcome(native)}`,
       `  joined: ${outcome(joined)}`,
+      ...joined.failedOpen.map((phase) => `  the API server has ignored a failed ${phase} call`),
       ...snapshots.map(({ facts }) => `  by a snapshot with ${JSON.stringify(facts) ?? 'no such namespace'}`),
     ]),
   ].join('\n');
