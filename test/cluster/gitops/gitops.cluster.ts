@@ -93,6 +93,8 @@ describe.skipIf(!helm)('exported files', () => {
         expect(await Promise.all(TEXTS.map(([one]) => verdict(key, one)))).toEqual(TEXTS.map(() => key));
         expect(await verdict(key, '$$')).toContain('created');
       }
+      // The server-side apply has taken away the annotation by which kubectl would remove these webhooks.
+      await cluster.kubectl(['delete', 'validatingwebhookconfigurations,mutatingwebhookconfigurations', '--all']);
     }
   });
 
@@ -105,7 +107,7 @@ describe.skipIf(!helm)('exported files', () => {
     await project.run('postern publish && postern connect prod');
     await expectUnchanged(await project.run('cat prod-webhooks.yaml'));
     // The server-side apply has taken away the annotation by which kubectl would remove the webhooks of that file.
-    await project.run('kubectl delete -f prod-webhooks.yaml && postern sync --out clusters');
+    await project.run('kubectl --context prod delete -f prod-webhooks.yaml && postern sync --out clusters');
     await expectUnchanged(await exported(project));
     const scope = {
       namespaces: false,

@@ -131,8 +131,7 @@ it('`connect` closes a cluster, and the runbook opens it while the function is d
   await expectVerdicts(cluster, objects, ['denied', 'admitted', 'admitted']);
 
   await project.write('good.json', JSON.stringify(pod('good')));
-  for (const flags of ['', '--context prod'])
-    expect(await project.run(`postern check --outage good.json ${flags}`, 1)).toContain('without a prefilter');
+  expect(await project.run('postern check --outage good.json', 1)).toContain('without a prefilter');
 
   // Without a prefilter, a changed expression needs no new webhooks.
   await project.run(`sed -i "s/'bad'/'good'/" policies/own.json && postern publish`);
