@@ -20,7 +20,7 @@ export function findMistypedField(manifest: Json, error: string): FieldPath | un
   const [, type, goPath] = /cannot unmarshal (\w+).* into Go struct field (\S+) of type/.exec(error) ?? [];
   if (goPath === undefined) return undefined;
 
-  // The names of Go's types begin with a capital letter, and are no fields.
+  // A name that begins with a capital letter is a Go type, not a field.
   const names = goPath.split('.').filter((name) => /^[a-z]/.test(name));
   const inside = fieldsOf(manifest).filter(({ path }) => {
     const keys = path.filter((step) => typeof step === 'string');

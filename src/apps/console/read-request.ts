@@ -56,7 +56,12 @@ function readObject(
     problems.push({ ...spanToDocumentRange(second.span([]), document), severity: 'warning', message });
   }
   if (diagnostics.some(({ severity }) => severity === 'error')) return undefined;
-  if (!first) problems.push({ ...startOf(document), severity: 'error', message: 'there is no object' });
+  if (!first)
+    problems.push({
+      ...startOf(document),
+      severity: 'error',
+      message: 'there is no object: enter a Kubernetes manifest',
+    });
   return first;
 }
 

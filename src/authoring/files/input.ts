@@ -79,7 +79,7 @@ function mayHoldObject(file: Source): boolean {
   return !/\.json$/i.test(file.name) && isBrokenYaml(file, readYaml(file).diagnostics);
 }
 
-/** Whether a file cannot be parsed, so that nobody can tell what it was meant to hold. A template is no YAML on purpose. */
+/** Whether a file cannot be parsed, so its objects are unknown. A template does not count: it is not meant to be YAML. */
 export function isBrokenYaml({ text }: Source, diagnostics: readonly Diagnostic[]): boolean {
   return !/\{[{%]/.test(text) && diagnostics.some(({ code }) => code === 'yaml-syntax');
 }

@@ -40,7 +40,7 @@ export interface PolicyTrees {
  * request whose verdict depends on that variable.
  */
 export const UNFILTERED_PREFIX = 'posternUnfiltered';
-/** The name of the `unknown` node for such a variable. It is the author's choice, so it is no obstacle. */
+/** The name of the `unknown` node for such a variable. The author chose it, so it is not reported as an obstacle. */
 export const LEFT_TO_FUNCTION = 'the policy leaves it to the function';
 
 const REQUEST_NAMES = ['object', 'oldObject', 'request'];

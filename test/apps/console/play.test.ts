@@ -81,7 +81,7 @@ test.each<[rule: string, changes: Partial<FleetSituation>, kind: string, problem
     'faulty',
     'unknown function `length`',
   ],
-  ['an object that is not there', { object: '# nothing' }, 'faulty', 'there is no object'],
+  ['an object that is not there', { object: '# nothing' }, 'faulty', 'there is no object: enter a Kubernetes manifest'],
   [
     'a field that the API server drops',
     { object: `${FIRST_SITUATION.object}  nope: 1\n` },

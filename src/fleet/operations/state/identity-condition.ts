@@ -7,7 +7,7 @@ import { failing, type Problem, unverified } from './condition.ts';
 
 /**
  * Returns a problem if the context leads to another cluster, or if a copy may have taken this cluster's place. A copy
- * is no problem while the cluster itself is heard from too.
+ * is not reported while the original cluster still sends its reports.
  */
 export function identityProblem(state: ObservedCluster): Problem | undefined {
   const { name, cluster, observed, now } = state;

@@ -22,7 +22,7 @@ export interface Enforcement {
 export interface Refusal {
   /** A sentence with the policy, the cause and the fix. */
   readonly text: string;
-  /** False if it depends on a param that nobody could look for, or on a resource that the cluster does not serve. */
+  /** False if it depends on a param that could not be looked up, or on a resource that the cluster does not serve. */
   readonly isCertain: boolean;
 }
 
