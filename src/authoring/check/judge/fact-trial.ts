@@ -5,10 +5,10 @@
  * An unknown namespace or look-up becomes a CEL error. CEL ignores an error on one side of `||` and `&&` if the other
  * side decides, so an error remains only where the expression needs the fact.
  */
-import type { Admission } from '#authoring/simulate';
+import { type Admission, boundRules, couldMatch } from '#authoring/simulate';
 import { CelError, type Evaluation } from '#engine/cel/runtime.ts';
 import { InputError } from '#engine/diagnostics';
-import type { AdmissionRequest } from '#engine/kubernetes';
+import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
 import {
   admit,
   CannotDecide,
@@ -46,26 +46,42 @@ export interface TrialResult {
   readonly patching: readonly string[];
 }
 
+/** Says which policies a trial evaluates. Those with look-ups always take part. */
+export interface TrialScope {
+  /** Whether the policies that depend on the labels of the namespace take part. */
+  readonly labels: boolean;
+  /** Whether the policies with params take part. */
+  readonly params: boolean;
+}
+
 /** `usual` is the answer to the same request without unknown facts. The trial validates the object that it has made. */
 export type RunTrial = (
   request: AdmissionRequest,
   usual: Admission,
   facts: FactSource,
   namespace: UnknownNamespace | undefined,
+  scope: TrialScope,
 ) => Promise<TrialResult>;
 
+interface TrialPolicies {
+  readonly set: PolicySet;
+  /** The rules of the mutations in the scope. A request that none of them matches is mutated as usual. */
+  readonly mutationRules: readonly NamedRule[];
+}
+
 const NAMESPACE_SLOT = SLOTS.indexOf('namespaceObject');
-/** How many sets of policies are kept. Each set of known labels needs its own. */
-const CACHED_SETS = 16;
+/** How many sets of policies are kept. Each scope and each set of known labels needs its own. */
+const CACHED_SETS = 32;
 
 /** What `namespaceObject` gives while the engine runs. The engine is synchronous, so requests do not share it. */
 let unreadableNamespace: CelError | undefined;
 
 export function trialRunner(compiled: CompiledPolicies): RunTrial {
-  const cachedSet = memo<PolicySet>(CACHED_SETS);
+  const cachedSet = memo<TrialPolicies>(CACHED_SETS);
 
-  return async (request, usual, source, namespace) => {
-    const set = cachedSet(String(namespace?.labels), () => loadForTrial(compiled, namespace?.labels));
+  return async (request, usual, source, namespace, scope) => {
+    const key = `${scope.labels} ${scope.params} ${namespace?.labels}`;
+    const { set, mutationRules } = cachedSet(key, () => loadForTrial(compiled, namespace?.labels, scope));
     const engine = engineWithout(namespace, set);
     const run = async (phase: Phase, sent: AdmissionRequest) => {
       const decided = await decide({ engine, source, phase, request: sent });
@@ -75,7 +91,8 @@ export function trialRunner(compiled: CompiledPolicies): RunTrial {
 
     const object = usual.validated ?? request.object ?? null;
     const name = request.name || stringAt(object ?? undefined, 'metadata', 'name');
-    const mutation = await run('mutate', request);
+    const canMutateOtherwise = couldMatch(mutationRules, request.resource.group, request.resource.resource);
+    const mutation = canMutateOtherwise ? await run('mutate', request) : { outcome: undefined, skipped: [] };
     const validation = await run('validate', { ...request, name, object });
 
     return {
@@ -88,22 +105,26 @@ export function trialRunner(compiled: CompiledPolicies): RunTrial {
   };
 }
 
-/** Loads the policies with selectors that test only the known `labels`, and without validations that read no fact. */
-function loadForTrial(compiled: CompiledPolicies, labels: readonly string[] | undefined): PolicySet {
+/** Loads the policies with selectors that test only the known `labels`, and without validations outside the scope. */
+function loadForTrial(
+  compiled: CompiledPolicies,
+  labels: readonly string[] | undefined,
+  scope: TrialScope,
+): TrialPolicies {
   const widened = <Policy extends CompiledPolicy>(policy: Policy): Policy =>
     labels ? selectingOnlyBy(labels, policy) : policy;
-  const readsFacts = (policy: CompiledPolicy): boolean =>
-    Boolean(policy.paramKind || policy.lookups) || dependsOnLabels(policy);
+  const isInScope = (policy: CompiledPolicy): boolean =>
+    Boolean(policy.lookups || (scope.params && policy.paramKind)) || (scope.labels && dependsOnLabels(policy));
 
   const policies = {
     ...compiled,
     // The error of one mutation must not end the request, or the others would not show what they do.
     mutating: compiled.mutating.map((policy) => ({ ...widened(policy), failurePolicy: 'Ignore' })),
-    validating: compiled.validating.filter(readsFacts).map(widened),
+    validating: compiled.validating.filter(isInScope).map(widened),
   };
   const set = loadPolicies(policies, { lazy: true, around: withUnknownsAsErrors });
   if ('error' in set) throw new InputError(set.error);
-  return set;
+  return { set, mutationRules: boundRules({ validating: [], mutating: compiled.mutating.filter(isInScope) }) };
 }
 
 function engineWithout(namespace: UnknownNamespace | undefined, set: PolicySet): Engine {

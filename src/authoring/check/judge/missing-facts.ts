@@ -223,14 +223,17 @@ function incompleteLists(ofCluster: readonly JsonObject[]): (need: ObjectNeed) =
 export interface AskedFacts {
   /** Gives the same answers as the wrapped source. */
   readonly facts: FactSource;
-  /** Whether it has asked for a param that no file has, or for other objects. */
-  couldLack(): boolean;
+  /** Whether it has asked for a param that no file has. */
+  lacksParams(): boolean;
+  /** Whether it has looked up other objects. */
+  hasLookedUp(): boolean;
   /** Says what to supply if it has asked the authorizer, and no file has roles. */
   hints(): readonly string[];
 }
 
 export function recordAskedFacts(assumed: FactSource): AskedFacts {
-  let couldLack = false;
+  let lacksParams = false;
+  let hasLookedUp = false;
   // Without any role among the files, `assumed` rejects a question to the authorizer.
   let hasOpenAccessCheck = false;
 
@@ -241,11 +244,13 @@ export function recordAskedFacts(assumed: FactSource): AskedFacts {
         hasOpenAccessCheck = needs.access.length > 0;
         const facts = await assumed.answer(needs, request);
         hasOpenAccessCheck = needs.access.some(({ key }) => facts.access.get(key)?.kind !== 'found');
-        couldLack ||= Boolean(needs.objects) || needs.params.some(({ key }) => hasNoObjects(facts.params.get(key)));
+        hasLookedUp ||= Boolean(needs.objects);
+        lacksParams ||= needs.params.some(({ key }) => hasNoObjects(facts.params.get(key)));
         return facts;
       },
     },
-    couldLack: () => couldLack,
+    lacksParams: () => lacksParams,
+    hasLookedUp: () => hasLookedUp,
     hints: () =>
       hasOpenAccessCheck
         ? [`a policy asks the authorizer: add the output of ${commandOf(ACCESS_GAP)} to the files, and give --as`]

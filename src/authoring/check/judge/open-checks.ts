@@ -9,7 +9,7 @@ import { type Admission, combinePhases } from '#authoring/simulate';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { type CompiledPolicies, canDeny, type Decision } from '#engine/policy';
 import type { FactSource } from '#runtime/facts';
-import { type TrialResult, trialRunner, type UnknownNamespace } from './fact-trial.ts';
+import { type TrialResult, type TrialScope, trialRunner, type UnknownNamespace } from './fact-trial.ts';
 
 /** Names a check, a binding or a whole policy. */
 type Scope = Pick<Decision, 'policy'> & { readonly binding?: string | undefined; readonly check?: string | undefined };
@@ -36,11 +36,15 @@ export interface UnknownFacts {
   hasOpenList(): boolean;
 }
 
+/** `lacksParams` says whether the usual evaluation has asked for a param that no file has. */
 export type FindOpenChecks = (
   request: AdmissionRequest,
   usual: Admission,
   unknown: UnknownFacts,
+  lacksParams: boolean,
 ) => Promise<readonly OpenCheck[]>;
+
+const ONLY_LOOKUPS: TrialScope = { labels: false, params: false };
 
 /** Whether two entries are about the same check. One without a check or a binding stands for all that it could have. */
 export function overlaps(first: Scope): (second: Scope) => boolean {
@@ -56,13 +60,14 @@ export function isDenial({ action, ignored }: Decision): boolean {
 export function openCheckFinder(compiled: CompiledPolicies): FindOpenChecks {
   const runTrial = trialRunner(compiled);
 
-  return async (request, usual, unknown) => {
+  return async (request, usual, unknown, lacksParams) => {
     const { namespace } = unknown;
     const { decisions, changes = [] } = combinePhases(usual);
-    const tryWith = (lists: ListAnswer) => runTrial(request, usual, unknown.source(lists), namespace);
+    const tryWith = (lists: ListAnswer, scope: TrialScope) =>
+      runTrial(request, usual, unknown.source(lists), namespace, scope);
     const deniedUsually = (scope: Scope): boolean => decisions.filter(overlaps(scope)).some(isDenial);
 
-    const trial = await tryWith('files');
+    const trial = await tryWith('files', { labels: namespace !== undefined, params: lacksParams });
     const open: OpenCheck[] = lackingFacts(trial, unknown).map((check) => ({
       ...check,
       couldDeny: deniedUsually(check) || hasDenyingBinding(check, compiled),
@@ -78,12 +83,11 @@ export function openCheckFinder(compiled: CompiledPolicies): FindOpenChecks {
     if (!unknown.hasOpenList()) return open;
 
     // Files cannot prove a list complete. So an object that passes with their list is not checked, but fails nothing.
-    const withoutObjects = await tryWith('empty');
-    const isCausedByFiles = (scope: Scope): boolean =>
-      decisions.some(overlaps(scope)) && !withoutObjects.decisions.some(overlaps(scope));
-    const byList = lackingFacts(await tryWith('unknown'), unknown).filter(
-      (check) => isNew(check) && !isCausedByFiles(check),
-    );
+    const readingLists = lackingFacts(await tryWith('unknown', ONLY_LOOKUPS), unknown).filter(isNew);
+    const failsUsually = (scope: Scope): boolean => decisions.some(overlaps(scope));
+    const withoutObjects = readingLists.some(failsUsually) ? (await tryWith('empty', ONLY_LOOKUPS)).decisions : [];
+    const isCausedByFiles = (scope: Scope): boolean => failsUsually(scope) && !withoutObjects.some(overlaps(scope));
+    const byList = readingLists.filter((check) => !isCausedByFiles(check));
     return [...open, ...byList.map((check) => ({ ...check, couldDeny: deniedUsually(check) }))];
   };
 }

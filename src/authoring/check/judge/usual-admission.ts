@@ -40,7 +40,8 @@ export function usualAdmitter(compiled: CompiledPolicies, engine: Engine, files:
 
     const unknown = unknownIn(namespaceOfRequest(request));
     const lacksLabels = unknown.namespace && couldMatch(labelRules, request.resource.group, request.resource.resource);
-    const needsTrial = result.kind === 'admission' && (lacksLabels || asked.couldLack());
-    return { result, open: needsTrial ? await findOpenChecks(request, result, unknown) : [], hints: asked.hints() };
+    const needsTrial = result.kind === 'admission' && (lacksLabels || asked.lacksParams() || asked.hasLookedUp());
+    const open = needsTrial ? await findOpenChecks(request, result, unknown, asked.lacksParams()) : [];
+    return { result, open, hints: asked.hints() };
   };
 }
