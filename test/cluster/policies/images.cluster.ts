@@ -72,7 +72,7 @@ it.skipIf(!cosign)('only signed images run, though the webhooks fail open', asyn
     return run("kubectl --context prod create -f pod.json -o jsonpath='{.spec.containers[*].image}'", code);
   };
 
-  await declare({ prod: {} });
+  await declare({ prod: { failClosed: false } });
   await run('postern add image-signatures image-pinning --deny');
   await trust(await readFile(join(cosign.home, 'cosign.pub'), 'utf8'));
   expect(await run('postern sync')).toContain('would admit unsigned images in prod');
