@@ -48,7 +48,7 @@ const BY_LIST = denying("size(resource.List('v1', 'resourcequotas', request.name
 const BY_RIGHT = denying("authorizer.group('').resource('secrets').namespace('platform').check('get').allowed()");
 const both = (first, second) => `${first}---${second.replace('{name: b}', '{name: other}')}`;
 
-async function check(policies, objects, { flags = [], ofCluster = [], old = [] } = {}) {
+async function check(policies, objects, { flags = [], ofCluster = [], old = [], namespace = ['-n', 'shop'] } = {}) {
   const folder = temporaryFolder('missing-facts');
   const lines = (some) => some.map((one) => (typeof one === 'string' ? one : JSON.stringify(one))).join('\n');
   await writeFile(join(folder, 'policies.yaml'), policies);
@@ -58,7 +58,7 @@ async function check(policies, objects, { flags = [], ofCluster = [], old = [] }
   const given = ofCluster.length > 0 ? ['--cluster-objects', join(folder, 'cluster.json')] : [];
   if (old.length > 0) given.push('--old', join(folder, 'old.json'));
   const { code, out, err } = await runPostern(
-    ['check', '-', '-n', 'shop', '-f', join(folder, 'policies.yaml'), ...given, ...flags],
+    ['check', '-', ...namespace, '-f', join(folder, 'policies.yaml'), ...given, ...flags],
     { stdin: lines(objects) },
   );
   return { code, out, text: `${out}${err}`.replace(/\s+/g, ' ') };
@@ -165,6 +165,11 @@ describe('without a flag', () => {
     });
   const FIXED_IN_PROD = both(fixing('{matchLabels: {env: prod}}'), denying(NO_HOST));
   const FIXED_UNLESS_EXEMPT = both(fixing('{matchExpressions: [{key: a, operator: DoesNotExist}]}'), denying(NO_HOST));
+  const FIXED_BY_LIST = mutating({
+    name: 'm',
+    rule,
+    spec: neverReinvoked(jsonPatch(`size(${QUOTAS}) > 0 ? [JSONPatch{op: "remove", path: "/spec/hostNetwork"}] : []`)),
+  });
   const STORED_SHOP = { ...shop(), metadata: { name: 'shop', uid: '1' } };
 
   it.each([
@@ -192,9 +197,27 @@ describe('without a flag', () => {
     ["an object that passes with the files' list", NO_QUOTA, [pod()], 0, '1 not checked'],
     ['an object that conflicts with one of the files', NO_QUOTA, [pod(), QUOTA], 1, '1 denied'],
     ['a violation that a label could repair', FIXED_IN_PROD, [HOST_POD], 3, 'the mutation m has not run'],
+    [
+      'a violation that a list could repair',
+      both(FIXED_BY_LIST, denying(NO_HOST)),
+      [HOST_POD],
+      3,
+      'the mutation m has not run',
+    ],
     ['a violation that is repaired unless a label exempts it', FIXED_UNLESS_EXEMPT, [HOST_POD], 0, '1 allowed'],
   ])('%s', async (_, policies, objects, code, text) => {
     expect(await check(policies, objects)).toMatchObject(says(code, text));
+  });
+
+  it('finds a missing param in one object after another object has had all of its facts', async () => {
+    const inOwnNamespace = 'paramRef: {name: owners, parameterNotFoundAction: Allow}';
+    const policies = both(byParam(inOwnNamespace), NO_QUOTA.replaceAll(/\bp\b/g, 'q'));
+    const podIn = (namespace) => ({ ...pod(), metadata: { name: 'web', namespace } });
+    const objects = [podIn('platform'), podIn('shop')];
+    const result = await check(policies, objects, { ofCluster: [OWNERS], namespace: [] });
+
+    expect(result).toMatchObject(says(3, 'p: not checked: no file has the ConfigMap shop/owners'));
+    expect(result.text).not.toContain('platform/owners');
   });
 
   it.each([
