@@ -46,6 +46,7 @@ const selecting = (selector) =>
 const UNLESS_EXEMPT = selecting('{matchExpressions: [{key: exempt, operator: DoesNotExist}]}');
 const BY_LIST = denying("size(resource.List('v1', 'resourcequotas', request.namespace).items) > 0");
 const BY_RIGHT = denying("authorizer.group('').resource('secrets').namespace('platform').check('get').allowed()");
+const named = (name, policies) => policies.replaceAll(/\bp\b/g, name);
 const both = (first, second) => `${first}---${second.replace('{name: b}', '{name: other}')}`;
 
 async function check(policies, objects, { flags = [], ofCluster = [], old = [], namespace = ['-n', 'shop'] } = {}) {
@@ -196,6 +197,14 @@ describe('without a flag', () => {
     ['a check that fails beside one for a list', twoChecks(`size(${QUOTAS}) > 0`), [HOST_POD], 1, '1 denied'],
     ["an object that passes with the files' list", NO_QUOTA, [pod()], 0, '1 not checked'],
     ['an object that conflicts with one of the files', NO_QUOTA, [pod(), QUOTA], 1, '1 denied'],
+    ['a list that fails beside one that passes', both(BY_LIST, named('q', NO_QUOTA)), [pod()], 3, '1 not checked'],
+    [
+      'a missing param beside one that the files have',
+      both(byParam(), named('q', byParam(paramRef('name: teams', 'Allow')))),
+      [pod(), OWNERS],
+      3,
+      'configmaps teams',
+    ],
     ['a violation that a label could repair', FIXED_IN_PROD, [HOST_POD], 3, 'the mutation m has not run'],
     [
       'a violation that a list could repair',
@@ -211,7 +220,7 @@ describe('without a flag', () => {
 
   it('finds a missing param in one object after another object has had all of its facts', async () => {
     const inOwnNamespace = 'paramRef: {name: owners, parameterNotFoundAction: Allow}';
-    const policies = both(byParam(inOwnNamespace), NO_QUOTA.replaceAll(/\bp\b/g, 'q'));
+    const policies = both(byParam(inOwnNamespace), named('q', NO_QUOTA));
     const podIn = (namespace) => ({ ...pod(), metadata: { name: 'web', namespace } });
     const objects = [podIn('platform'), podIn('shop')];
     const result = await check(policies, objects, { ofCluster: [OWNERS], namespace: [] });
