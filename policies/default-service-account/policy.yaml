@@ -46,7 +46,7 @@ spec:
     expression: >-
       (object.kind != 'Pod' && variables.spec.?automountServiceAccountToken.orValue(true)) ||
       variables.spec.?volumes.orValue([]).exists(v,
-        !(variables.isCustom && v.?projected.?sources.orValue([]) == null) && v.?projected.?sources.orValue([]).exists(s,
+        v.?projected.?sources.orValue([]) != null && v.?projected.?sources.orValue([]).exists(s,
           has(s.serviceAccountToken) && !(variables.isCustom && s.serviceAccountToken == null) &&
           (variables.isCustom && s.serviceAccountToken.?audience.orValue('') == null ||
             s.serviceAccountToken.?audience.orValue('').matches('^$|kubernetes[.]default')))) ||

@@ -155,3 +155,14 @@ tests:
       containers: [{name: app, image: "app:1"}]
       volumes: [{name: token, projected: {sources: [{serviceAccountToken: {path: token, audience: "https://kubernetes.default.svc"}}]}}]
   expect: {violations: ['the token of the service account default']}
+
+- name: a projected volume without sources
+  object:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web}
+    spec:
+      automountServiceAccountToken: false
+      volumes: [{name: empty, projected: {}}]
+      containers: [{name: app, image: "app:1"}]
+  expect: {allowed: true, violations: []}

@@ -151,7 +151,7 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, PolicyChange>>>> 
     'certificate-issuers': { looser: 'an older object may spell out the default `kind` or `group` of its issuer' },
     'default-service-account': {
       stricter: 'an empty `serviceAccountName` in an added kind',
-      looser: 'a projected volume without sources, and the field `serviceAccount`, both in an added kind',
+      looser: 'a projected volume without sources, and the field `serviceAccount` in an added kind',
     },
     'external-secret-keys': {
       stricter:

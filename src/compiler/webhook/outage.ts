@@ -27,8 +27,8 @@ interface OutageRouting {
 /**
  * The names of the bindings that deny or patch, by what an outage does to their requests.
  *
- * Warnings and audit annotations are always lost. The API server's own writes pass, as does postern's namespace. An object that complies only
- * through a patch of postern counts as a violator.
+ * Warnings and audit annotations are always lost. The API server's own writes pass, as does postern's namespace.
+ * An object that complies only through a patch of postern counts as a violator.
  */
 export interface Outage {
   /**
