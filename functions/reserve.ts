@@ -7,7 +7,8 @@ const NO_RESERVE: Reserve = { time: '1970-01-01T00:00:00Z', objects: {} };
 export const reserve: Reserve = await import('./reserve.local.mjs')
   .then((module) => module.default)
   .catch((error: unknown) => {
-    // A damaged reserve must be noticed now, and not in an outage.
-    if (error instanceof SyntaxError) throw error;
+    // A damaged reserve must be noticed now, and not in an outage. Node would log its whole text with the SyntaxError.
+    if (error instanceof SyntaxError)
+      throw new Error('reserve.local.mjs is damaged: run `postern reserve` again or delete the file, and deploy');
     return NO_RESERVE;
   });

@@ -1,5 +1,6 @@
 /** A Worker, a Lambda function and a Node server that start while their store fails, with the reserve that `postern reserve` has written. */
-import { cp, readFile } from 'node:fs/promises';
+import { spawnSync } from 'node:child_process';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { clusterKey, digestOf, encodeCluster, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
@@ -73,6 +74,19 @@ it('a Node server', async () => {
   const { body } = await server.send({ method: 'POST', path: PATH, headers, body: review(untagged) });
   expect(JSON.parse(body)).toMatchObject(decided);
   await server.stop();
+});
+
+it('a damaged reserve stops the start, and stays out of the log', async () => {
+  const damaged = join(folder, 'damaged');
+  await cp(join(folder, 'node'), damaged, { recursive: true });
+  const text = await readFile(join(damaged, 'reserve.local.mjs'), 'utf8');
+  expect(text).toContain(clusterKey('prod'));
+  await writeFile(join(damaged, 'reserve.local.mjs'), text.slice(0, -20));
+
+  const { status, stderr } = spawnSync(process.execPath, [join(damaged, 'index.mjs')], { encoding: 'utf8', env: {} });
+  expect(status).toBe(1);
+  expect(stderr).toContain('Error: reserve.local.mjs is damaged');
+  expect(stderr).not.toContain(clusterKey('prod'));
 });
 
 it.skipIf(!(await lambdaRuntime()))('a Lambda function', async () => {
