@@ -110,8 +110,11 @@ const median = (values) => Math.round(values.toSorted((a, b) => a - b)[values.le
 
 const runs = [];
 try {
-  for (let round = 0; round < Number(rounds); round++)
-    for (const candidate of candidates) runs.push(await measureStart(candidate));
+  for (let round = 0; round < Number(rounds); round++) {
+    // The instance before a candidate can still be at work, so the order changes in each round.
+    const inTurn = round % 2 === 0 ? candidates : candidates.toReversed();
+    for (const candidate of inTurn) runs.push(await measureStart(candidate));
+  }
 
   await sleep(IDLE_MS);
   for (const run of runs) run.idle = await timeDenial(run.host);
