@@ -31,10 +31,14 @@ export function couldSatisfy(
   const validation = compiled.validating.find(({ name }) => name === policy);
   if (!validation) return true;
 
-  const writers = cachedWriters(compiled, `${mutation} ${isCreation}`, () =>
-    withTriggered(mutation, compiled.mutating, isCreation),
+  const canRepair = (known: JsonObject | null) => (writer: CompiledMutatingPolicy) =>
+    repairableFields(writer, validation, { check, isCreation, object: known }).length > 0;
+
+  // An object can only rule out a repair, so the writers that could repair any object are found once.
+  const writers = cachedWriters(compiled, JSON.stringify([mutation, policy, check, isCreation]), () =>
+    withTriggered(mutation, compiled.mutating, isCreation).filter(canRepair(null)),
   );
-  return writers.some((writer) => repairableFields(writer, validation, { check, isCreation, object }).length > 0);
+  return writers.some(canRepair(object));
 }
 
 /** The mutation of this name, and each other one that reads what it writes, since that could then act. */

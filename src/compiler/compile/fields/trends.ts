@@ -6,7 +6,6 @@
  */
 
 import { children, constantString, type Expr, isSelecting } from '#engine/cel';
-import { memoFor } from '#engine/values';
 import { ignoresValueAt } from './other-keys.ts';
 import { isAlong, isSameField, type Path } from './paths.ts';
 import { nameOfVariableRead, type Reads } from './reads.ts';
@@ -33,15 +32,10 @@ const OPPOSITE: Readonly<Record<Direction, Direction>> = { none: 'none', up: 'do
 /** Their result moves with each of their operands. */
 const FOLLOWING: ReadonlySet<string> = new Set(['dyn', 'or', 'orValue', 'value', '_+_', '_&&_', '_||_']);
 
-/** `check` asks the same question for each object that fails a check. */
-const cachedAnswer = memoFor<boolean>();
-
 /** Whether an edit of a field can make the expressions pass. In doubt the answer is yes. */
 export function canPassAfter(reads: Reads, edit: FieldEdit): boolean {
-  return cachedAnswer(reads, JSON.stringify(edit), () => {
-    const trends = new Trends(reads, edit);
-    return reads.trees.some((tree) => ['up', 'any'].includes(trends.of(tree, new Map())[0] ?? 'none'));
-  });
+  const trends = new Trends(reads, edit);
+  return reads.trees.some((tree) => ['up', 'any'].includes(trends.of(tree, new Map())[0] ?? 'none'));
 }
 
 /** Stands for the variable of a loop over the keys of the edited map, if no turn that it had sees another value. */
