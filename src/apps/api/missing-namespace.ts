@@ -1,6 +1,6 @@
 /** Tells whether the verdict of `decide` depends on a namespace that the sources lack, by the rules of `postern check`. */
 import { couldSatisfy } from '#authoring/check/judge/mutation-reach.ts';
-import { isDenial, openCheckFinder, overlaps } from '#authoring/check/judge/open-checks.ts';
+import { isDenial, openCheckFinder, overlaps, type UnknownFacts } from '#authoring/check/judge/open-checks.ts';
 import { type Admission, combinePhases } from '#authoring/simulate';
 import { type AdmissionRequest, NAMESPACE_NAME } from '#engine/kubernetes';
 import type { CompiledPolicies, Decision } from '#engine/policy';
@@ -18,12 +18,15 @@ export function namespaceDoubtFinder(compiled: CompiledPolicies): FindNamespaceD
 
   return async (request, usual, facts) => {
     const cause = `the sources have no Namespace \`${request.namespace}\``;
-    const open = await findOpenChecks(request, usual, {
+    const unknown: UnknownFacts = {
       namespace: { labels: [NAMESPACE_NAME], cause, isAbsent: true },
       source: () => facts,
       causes: new Set(),
       hasOpenList: () => false,
-    });
+    };
+    // The sources count as having all params that exist.
+    const lacksParams = false;
+    const open = await findOpenChecks(request, usual, unknown, lacksParams);
 
     const mutations = open.filter(({ policy }) => compiled.mutating.some(({ name }) => name === policy));
     const validated = { isCreation: request.operation === 'CREATE', object: usual.validated ?? null };
