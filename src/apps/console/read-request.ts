@@ -60,7 +60,7 @@ function readObject(
     problems.push({
       ...startOf(document),
       severity: 'error',
-      message: 'there is no object: enter a Kubernetes manifest',
+      message: 'the manifest is missing. Type or paste a Kubernetes manifest here',
     });
   return first;
 }

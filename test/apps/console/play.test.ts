@@ -81,7 +81,12 @@ test.each<[rule: string, changes: Partial<FleetSituation>, kind: string, problem
     'faulty',
     'unknown function `length`',
   ],
-  ['an object that is not there', { object: '# nothing' }, 'faulty', 'there is no object: enter a Kubernetes manifest'],
+  [
+    'an object that is not there',
+    { object: '# nothing' },
+    'faulty',
+    'the manifest is missing. Type or paste a Kubernetes manifest here',
+  ],
   [
     'a field that the API server drops',
     { object: `${FIRST_SITUATION.object}  nope: 1\n` },
