@@ -1,6 +1,6 @@
 /** A Worker, a Lambda function and a Node server that start while their store fails, with the reserve that `postern reserve` has written. */
 import { spawnSync } from 'node:child_process';
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { chmod, cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { clusterKey, digestOf, encodeCluster, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
@@ -76,17 +76,49 @@ it('a Node server', async () => {
   await server.stop();
 });
 
-it('a damaged reserve stops the start, and stays out of the log', async () => {
-  const damaged = join(folder, 'damaged');
-  await cp(join(folder, 'node'), damaged, { recursive: true });
-  const text = await readFile(join(damaged, 'reserve.local.mjs'), 'utf8');
-  expect(text).toContain(clusterKey('prod'));
-  await writeFile(join(damaged, 'reserve.local.mjs'), text.slice(0, -20));
+/** Copies a function with its reserve. Returns the folder, and the path of the reserve in it. */
+async function copyOf(platform) {
+  const code = temporaryFolder('reserve');
+  await cp(join(folder, platform), code, { recursive: true });
+  return { code, file: join(code, 'reserve.local.mjs') };
+}
 
-  const { status, stderr } = spawnSync(process.execPath, [join(damaged, 'index.mjs')], { encoding: 'utf8', env: {} });
+const DAMAGES = [
+  ['a truncated', (text) => text.slice(0, -20)],
+  ['an empty', () => ''],
+];
+
+it.each(DAMAGES)('%s reserve stops the start of a Node server, and stays out of the log', async (_, damage) => {
+  const { code, file } = await copyOf('node');
+  const text = await readFile(file, 'utf8');
+  expect(text).toContain(clusterKey('prod'));
+  await writeFile(file, damage(text));
+
+  const { status, stderr } = spawnSync(process.execPath, [join(code, 'index.mjs')], { encoding: 'utf8', env: {} });
   expect(status).toBe(1);
   expect(stderr).toContain('Error: reserve.local.mjs is damaged');
   expect(stderr).not.toContain(clusterKey('prod'));
+});
+
+it.each(DAMAGES)('%s reserve stops the start of a Worker', async (_, damage) => {
+  const { code, file } = await copyOf('worker');
+  await writeFile(file, damage(await readFile(file, 'utf8')));
+  const host = await startWorkerHost({ isolates: 1 });
+  onTestFinished(host.stop);
+
+  await expect(host.deploy({ POSTERN_PUBLIC_KEYS: publicKey }, code)).rejects.toThrow(/did not start.*reserve\.local/);
+});
+
+it('a reserve that the server may not read stops the start', async () => {
+  const { code, file } = await copyOf('node');
+  await chmod(code, 0o755);
+  await chmod(file, 0o000);
+
+  // root may read every file.
+  const asUser = "if (process.getuid() === 0) process.setuid(65534); import('./index.mjs');";
+  const { status, stderr } = spawnSync(process.execPath, ['-e', asUser], { cwd: code, encoding: 'utf8', env: {} });
+  expect(status).toBe(1);
+  expect(stderr).toContain('Error: reserve.local.mjs must be readable for the function: EACCES');
 });
 
 it.skipIf(!(await lambdaRuntime()))('a Lambda function', async () => {
