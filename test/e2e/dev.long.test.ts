@@ -40,6 +40,7 @@ describe.each(['npm run dev --', 'npm run dev -- --lambda', 'dist/postern.mjs se
       const env = {
         PATH: process.env.PATH,
         npm_config_update_notifier: 'false',
+        POSTERN_LOG_USERS: 'true',
         POSTERN_PREFIX: 'prod',
         AWS_REGION: '?',
       };
@@ -62,6 +63,11 @@ describe.each(['npm run dev --', 'npm run dev -- --lambda', 'dist/postern.mjs se
       expect(printed).toMatch(/listen\w+ on http:\/\/127\.0\.0\.1:/);
       expect(JSON.parse(await validate()).response.allowed).toBe(false);
       expect(JSON.parse(await shell(curls[1])).response.patchType).toBe('JSONPatch');
+    });
+
+    it('logs who was denied, as POSTERN_LOG_USERS asks', async () => {
+      await validate();
+      await soon(() => expect(printed).toMatch(/"result":"denied".*"user":"developer"/));
     });
 
     it.each([0, 1])("answers the README's curl %i as it shows", async (index) => {
