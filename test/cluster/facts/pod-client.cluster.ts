@@ -238,9 +238,17 @@ describe('a confirmation', () => {
 describe('snapshots', { shuffle: false }, () => {
   const stop = new AbortController();
   let mirrors: Mirrors;
+
+  /**
+   * After a stall, a request can go out on a dead connection. By default it would wait for a minute, which is all the
+   * time that `soon` allows, also in the tests that follow.
+   */
+  const apiWithShortTimeout = (path, options) => api(path, { timeoutMs: 10_000, ...options });
+
   beforeAll(() => {
     const times = { watchSeconds: 4, retryMs: 500, graceMs: 0, tooLargeRetryMs: 500, firstListingMs: 60_000 };
-    mirrors = startMirrors(api, podClient(api), { signal: stop.signal, now: Date.now, maxBytes: 2 ** 25, times });
+    const options = { signal: stop.signal, now: Date.now, maxBytes: 2 ** 25, times };
+    mirrors = startMirrors(apiWithShortTimeout, podClient(api), options);
   });
   afterAll(() => stop.abort());
 
