@@ -6,51 +6,14 @@ import { lambdaRuntime } from '../../hosts/lambda-runtime.ts';
 import { startWorkerHost } from '../../hosts/worker.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
 import { commitOf } from '../../support/releases.ts';
-import { borrowCluster } from '../harness/borrow.ts';
-import { freePort } from '../harness/cluster.ts';
 import { oldRelease } from '../harness/old-release.ts';
 import { listOf, openShell } from '../harness/project.ts';
 import { programsOf, startVersion } from '../harness/releases.ts';
-import { soon } from '../harness/soon.ts';
+import { borrow, create, expectVerdicts, pod, startOnNode } from './outage-project.ts';
 
 const NO_BAD_PODS = policy('no-bad-pods', "object.metadata.name != 'bad'", { resources: ['pods'] });
 
-const pod = (name, namespace = 'default') => ({
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name, namespace },
-  spec: { containers: [{ name: 'app', image: 'app:1' }] },
-});
 const SETTINGS = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'bad' } };
-
-const DRY_RUN = ['create', '--dry-run=server', '-o', 'json', '-f', '-'];
-const create = async (cluster, object) => JSON.parse(await cluster.kubectl(DRY_RUN, JSON.stringify(object)));
-
-function verdictOf(cluster, object) {
-  return create(cluster, object).then(
-    () => 'admitted',
-    ({ message }) => (/failed calling webhook/.test(message) ? 'refused' : /denied/.test(message) ? 'denied' : message),
-  );
-}
-
-/** Waits until the API server gives these verdicts. */
-function expectVerdicts(cluster, objects, expected) {
-  return soon(async () => expect(await Promise.all(objects.map((one) => verdictOf(cluster, one)))).toEqual(expected));
-}
-
-async function borrow() {
-  const cluster = await borrowCluster();
-  onTestFinished(() => cluster.stop());
-  return cluster;
-}
-
-/** Makes the starter project, and runs its function on Node. */
-async function startOnNode(cluster, flags = '--context prod', postern = 'postern') {
-  const shell = await openShell({ prod: cluster });
-  await shell.run(`${postern} init fleet --url https://127.0.0.1:${await freePort()} ${flags}`);
-  shell.cwd = join(shell.cwd, 'fleet');
-  return { ...shell, stopFunction: await shell.start(`${postern} serve`) };
-}
 
 /** Makes the starter project, and deploys the built function on a host. */
 async function startOnHost(cluster, host) {
@@ -148,6 +111,32 @@ it('`connect` closes a cluster, and the runbook opens it while the function is d
   await project.run('postern connect prod --fail-open', 3);
   await apply();
   await expectVerdicts(cluster, objects, ['admitted', 'admitted', 'admitted']);
+});
+
+it('the runbook opens a cluster of `connect` that has a prefilter, and gives it the prefilter back', async () => {
+  const cluster = await borrow();
+  const project = await startOnNode(cluster, '');
+  const apply = () => project.run('kubectl --context prod apply -f prod-webhooks.yaml');
+  const setPrefilter = (value) => project.run(`sed -i 's/^prefilter: .*/prefilter: ${value}/' postern.yaml`);
+  const objects = [pod('bad'), pod('good')];
+
+  await project.write('policies/own.json', listOf(NO_BAD_PODS));
+  await project.run('echo "prefilter: true" >> postern.yaml && postern publish && postern connect prod');
+  await apply();
+  await project.stopFunction();
+  await expectVerdicts(cluster, objects, ['refused', 'admitted']);
+
+  await setPrefilter(false);
+  await project.run('postern connect prod --fail-open', 3);
+  await apply();
+  await expectVerdicts(cluster, objects, ['admitted', 'admitted']);
+
+  const stopFunction = await project.start('postern serve');
+  await setPrefilter(true);
+  await project.run('postern connect prod --fail-closed');
+  await apply();
+  await stopFunction();
+  await expectVerdicts(cluster, objects, ['refused', 'admitted']);
 });
 
 const earlier = await oldRelease(commitOf('0.15.0'));
