@@ -19,7 +19,7 @@ import { InputError } from '#engine/diagnostics';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { readBy } from '#engine/schema';
 import { groupBy, isObject, type Json, type JsonObject, memoFor, own, stringAt, stringifyJson } from '#engine/values';
-import { readSnapshot, type Snapshot } from '#runtime/facts';
+import { FactError, readSnapshot, type Snapshot } from '#runtime/facts';
 import { type Expectation, TEST, TEST_FILE } from './schema.ts';
 
 export interface TestFile {
@@ -85,6 +85,8 @@ function inTest<T>(place: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
+    if (error instanceof FactError)
+      throw new InputError(`${place}: ${error.message}; docs/guides/testing.md lists the fields`, { cause: error });
     if (!(error instanceof InputError) || error instanceof RequestError) throw error;
     throw new InputError(`${place}: ${error.message}`, { cause: error });
   }
