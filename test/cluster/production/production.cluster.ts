@@ -71,7 +71,7 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     await team.merge();
     await soon(async () => expect(await team.ingress('prod', 'shop.example.com')).toContain('unique-ingress-hosts'));
     expect(await team.ingress('prod', 'other.example.com')).toBe('admitted');
-    await team.expectHealthy();
+    await team.expectHealthy({ needsNewRights: true });
   });
 
   it('an old run of the workflow is run again, and deploys nothing', async () => {

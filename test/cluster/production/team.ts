@@ -124,12 +124,20 @@ export function createTeam(world) {
           await callApi(server, path, { metadata: { generateName: 'empty-' } });
         await run('postern status', { KUBECONFIG: '/dev/null' });
       }),
-    /** All of that, and the Pods are ready, `status` and the hourly `doctor` are green, and IAM has refused nothing. */
-    async expectHealthy() {
+    /**
+     * All of that, and the Pods are ready, `status` and the hourly `doctor` are green, and IAM has refused nothing.
+     *
+     * Set `needsNewRights` if the last merge gave the sender a new right. The sender can see the new policies before
+     * Flux has applied that right. Then its audit fails, and so does `doctor`, until the sender has tried again.
+     */
+    async expectHealthy({ needsNewRights = false } = {}) {
       await team.expectEnforcing();
       for (const { pods } of Object.values(clusters)) await promptly(pods.check);
       await team.expectStatus();
-      await workflow('schedule', 'master', { doctor: 'success' });
+
+      const expectGreenDoctor = () => workflow('schedule', 'master', { doctor: 'success' });
+      await (needsNewRights ? soon(expectGreenDoctor) : expectGreenDoctor());
+
       // Whether a roll-up is due depends on how long the story has taken.
       expect(github.dispatched.splice(0).filter(({ action }) => action !== 'roll-up')).toEqual([]);
       expect(Object.values(clusters).flatMap(({ pods }) => pods.crashes)).toEqual([]);
