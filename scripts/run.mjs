@@ -1,4 +1,7 @@
-/** `node scripts/run.mjs <file.ts> [arguments]`: runs a TypeScript file of the project, which Node 20 cannot do itself. */
+/**
+ * `node scripts/run.mjs <file> [arguments]`, in the project's root, starts each script. It bundles the file first, because
+ * Node 20 cannot import TypeScript.
+ */
 import { importSource } from './bundle-module.mjs';
 
 // The program finds its own arguments where Node would put them.

@@ -1,9 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { cloudflareTest } from '@cloudflare/vitest-pool-workers';
-import picomatch from 'picomatch';
 import { defineConfig } from 'vitest/config';
-import { MEDIUM_FILES } from './medium-files.ts';
+import { testFiles } from './suites.ts';
 import { bundledSources } from './support/bundled-sources.ts';
 import { GO_SETTINGS } from './support/go-settings.ts';
 import { NO_METADATA_SERVICE } from './support/no-metadata-service.ts';
@@ -12,18 +11,6 @@ import { TEST_PROCESS_FLAGS } from './support/short-lived-node.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const plugins = await bundledSources(root);
-
-/** The tests in these folders start servers, or load built functions with their module state. Each file gets its own process. */
-const ISOLATED = 'test/{chaos,compat,dist,e2e,hosts,stress,runtime/store,runtime/images}';
-/** A file with this ending takes more than a few seconds, or needs a program other than Node and Git. `npm test` leaves it out. */
-const LONG = '**/*.long.test.ts';
-const ISOLATED_MEDIUM_FILES = MEDIUM_FILES.filter((pattern) => picomatch.isMatch(pattern, `${ISOLATED}/**`));
-/** These tests of the runtime read files, start a server or use other parts of Node that workerd lacks. */
-const NEEDS_NODE = [
-  'test/runtime/serve/decider/compact-memory.test.ts',
-  'test/runtime/serve/node/{gzip-zlib,shared-lookups}.test.ts',
-  'test/runtime/serve/steps/head-start.long.test.ts',
-];
 
 /** By default `expect.poll` gives up after a second. That would make a test depend on the speed of its machine. */
 const PATIENT_POLL = { poll: { timeout: 60_000 } };
@@ -38,8 +25,16 @@ const NODE = {
   env: { ...GO_SETTINGS, ...NO_METADATA_SERVICE, CI: '' },
   execArgv: TEST_PROCESS_FLAGS,
 };
-/** Importing the sources takes longer than most files' tests, so they share a process. */
 const SHARED = { ...NODE, isolate: false, setupFiles: [...NODE.setupFiles, 'test/support/restore.ts'] };
+
+/** The two projects of a tier of suites.ts. */
+function projectsOf(name) {
+  const filesWith = (isolation) => testFiles(root, ({ tier, isIsolated }) => tier === name && isIsolated === isolation);
+  return [
+    { root, plugins, test: { ...SHARED, name, include: filesWith(false) } },
+    { root, plugins, test: { ...NODE, name: `${name}-isolated`, include: filesWith(true) } },
+  ];
+}
 
 /** Everything runs in Node; what uses Web standards only runs in workerd too. */
 export default defineConfig({
@@ -57,30 +52,7 @@ export default defineConfig({
       reportOnFailure: true,
     },
     projects: [
-      {
-        root,
-        plugins,
-        test: {
-          ...SHARED,
-          name: 'fast',
-          include: ['test/**/*.test.ts'],
-          exclude: [`${ISOLATED}/**`, LONG, ...MEDIUM_FILES],
-        },
-      },
-      {
-        root,
-        plugins,
-        test: {
-          ...NODE,
-          name: 'fast-isolated',
-          include: [`${ISOLATED}/**/*.test.ts`],
-          exclude: [LONG, ...MEDIUM_FILES],
-        },
-      },
-      { root, plugins, test: { ...SHARED, name: 'medium', include: MEDIUM_FILES, exclude: [`${ISOLATED}/**`, LONG] } },
-      { root, plugins, test: { ...NODE, name: 'medium-isolated', include: ISOLATED_MEDIUM_FILES, exclude: [LONG] } },
-      { root, plugins, test: { ...SHARED, name: 'long', include: [`test/${LONG}`], exclude: [`${ISOLATED}/**`] } },
-      { root, plugins, test: { ...NODE, name: 'long-isolated', include: [`${ISOLATED}/${LONG}`] } },
+      ...['fast', 'medium', 'long'].flatMap(projectsOf),
       {
         root,
         plugins: [
@@ -95,9 +67,8 @@ export default defineConfig({
           // Starting workerd and loading the sources takes longer than most files' tests.
           isolate: false,
           setupFiles: ['test/support/restore.ts'],
-          include: ['test/runtime/{bundle,facts,admission,serve}/**/*.test.ts'],
           // Each of these files runs in Node too, so the slower ones are repeated only on request.
-          exclude: [...NEEDS_NODE, ...(RUNS_ALL ? [] : [LONG, ...MEDIUM_FILES])],
+          include: testFiles(root, ({ runsInWorkerd, tier }) => runsInWorkerd && (RUNS_ALL || tier === 'fast')),
         },
       },
     ],

@@ -57,6 +57,13 @@ jobs:
       - if: github.ref_type == 'tag'
         run: npm ci && npm run release:check -- "$GITHUB_REF_NAME"
       - run: .ci/run
+      - name: Keep the time of each step and test file
+        if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with:
+          name: times-${{ strategy.job-index }}
+          path: test/times.tsv
+          overwrite: true
 
   # The fast tests again, on the version that Lambda and the image run.
   node-24:
@@ -70,7 +77,7 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: "24"
-      # With a filter, `npm test` also runs the files of test/medium-files.ts, among them the built handler and server.
+      # With a filter, `npm test` also runs the medium files of test/suites.ts, among them the built handler and server.
       - run: npm ci && npm test -- .test.ts
 
   # A report, with another sample each week. Not in .ci/run, because some mutants change nothing and always survive.

@@ -1,9 +1,8 @@
 /** `npm run bench -- admit [--ms 200]`: a review against growing policy sets, see test/bench/admit.ts. */
 import { parseArgs } from 'node:util';
-import { importSource } from '../bundle-module.mjs';
+import { runRows } from '../../test/bench/admit.ts';
 
 const { values } = parseArgs({ options: { ms: { type: 'string', default: '200' } } });
-const { runRows } = await importSource('test/bench/admit.ts');
 const rows = runRows(Number(values.ms));
 
 console.log(`ns per review (Node ${process.version}); JSON.parse of the review: ${rows[0].parse.toFixed(0)} ns`);

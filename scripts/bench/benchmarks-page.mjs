@@ -1,13 +1,10 @@
 /** Writes what was measured into a page, between `<!-- <name> -->` and `<!-- end -->`. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { root } from '../bundle-module.mjs';
 
 /** The first row is the head. `note` stands above the table. */
-export function writeTable(name, [head, ...rows], note = '', path = 'docs/maintainers/benchmarks.md') {
+export function writeTable(name, [head, ...rows], note = '', page = 'docs/maintainers/benchmarks.md') {
   const line = (cells) => `| ${cells.join(' | ')} |`;
   const table = [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n');
-  const page = join(root, path);
   const section = new RegExp(`<!-- ${name} -->[\\s\\S]*?<!-- end -->`);
   const text = `<!-- ${name} -->\n${note === '' ? '' : `${note}\n\n`}${table}\n<!-- end -->`;
   writeFileSync(

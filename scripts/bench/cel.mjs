@@ -1,10 +1,9 @@
 /** `npm run bench -- cel [--ms 40]`: postern's CEL against a hand-written floor and the npm engines, in one run. */
 import { parseArgs } from 'node:util';
-import { importSource } from '../bundle-module.mjs';
+import { allocations, loadRows, runRows } from '../../test/bench/cel.ts';
 
 const { values } = parseArgs({ options: { ms: { type: 'string', default: '40' } } });
 const batchMs = Number(values.ms);
-const { runRows, loadRows, allocations } = await importSource('test/bench/cel.ts');
 
 const engines = ['postern', 'marcbachmann', 'bufbuild', 'celJs'];
 const cell = (value, width) => (value === undefined ? '-' : value.toFixed(value < 100 ? 1 : 0)).padStart(width);

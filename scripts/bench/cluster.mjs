@@ -8,8 +8,13 @@
  */
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import { importSource } from '../bundle-module.mjs';
+import { measureCluster } from '../../test/bench/cluster.ts';
+import { buildPeers } from '../../test/bench/run-peers.ts';
+import { sized } from '../../test/bench/size.ts';
+import { clusterPrograms } from '../../test/cluster/harness/programs.ts';
+import { shippedForPods } from '../../test/support/fixtures/shipped.ts';
 import { writeTable } from './benchmarks-page.mjs';
+import * as tables from './cluster-tables.ts';
 
 const { values } = parseArgs({
   options: {
@@ -23,14 +28,8 @@ const { values } = parseArgs({
     write: { type: 'boolean', default: false },
   },
 });
-const { clusterPrograms } = await importSource('test/cluster/harness/programs.ts');
 const programs = await clusterPrograms(console.error);
 if (programs === undefined) process.exit(0);
-const { measureCluster } = await importSource('test/bench/cluster.ts');
-const tables = await importSource('scripts/bench/cluster-tables.ts');
-const { shippedForPods } = await importSource('test/support/fixtures/shipped.ts');
-const { sized } = await importSource('test/bench/size.ts');
-const { buildPeers } = await importSource('test/bench/run-peers.ts');
 const peers = values.peers ? await buildPeers(programs, console.error) : [];
 
 /** Peers get what validates in the one webhook with `failurePolicy: Fail`. Kyverno does not report violations of `resource-limits`. */

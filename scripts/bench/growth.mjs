@@ -1,10 +1,9 @@
 /** `npm run bench -- growth [--write]`: one Node server with many policies and clusters, see test/bench/growth.ts. */
 import { parseArgs } from 'node:util';
-import { importSource } from '../bundle-module.mjs';
+import { measureGrowth, SIZES } from '../../test/bench/growth.ts';
 import { writeTable } from './benchmarks-page.mjs';
 
 const { values } = parseArgs({ options: { write: { type: 'boolean', default: false } } });
-const { measureGrowth, SIZES } = await importSource('test/bench/growth.ts');
 
 const count = (number) => number.toLocaleString('en');
 const table = [['clusters', 'policies of each', 'bundles', 'memory', 'until all answer', 'until all have changed']];

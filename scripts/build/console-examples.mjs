@@ -2,16 +2,13 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { importSource, root } from '../bundle-module.mjs';
 
-const policies = join(root, 'policies');
-
-export async function examples() {
-  const { SHIPPED_NAMES } = await importSource('src/authoring/catalog/shipped-names.ts');
-  return Promise.all(SHIPPED_NAMES.map(example));
+/** Returns an example for each of these policies of the repository in `root`. */
+export function examples(root, names) {
+  return Promise.all(names.map((name) => example(join(root, 'policies'), name)));
 }
 
-async function example(name) {
+async function example(policies, name) {
   const read = (file) => readFile(join(policies, name, file), 'utf8').catch(() => undefined);
   const policy = await read('policy.yaml');
   const readme = await read('README.md');

@@ -2,7 +2,7 @@
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { root } from '../bundle-module.mjs';
+import { importSource, root } from '../bundle-module.mjs';
 import { examples } from './console-examples.mjs';
 
 const source = join(root, 'src/apps/console/page');
@@ -91,6 +91,7 @@ export async function buildConsole(outdir) {
     plugins: [lateModules],
   });
   for (const name of ['index.html', 'console.html', 'icon.svg']) await copyFile(join(source, name), join(outdir, name));
-  await writeFile(join(outdir, 'examples.json'), JSON.stringify(await examples()));
+  const { SHIPPED_NAMES } = await importSource('src/authoring/catalog/shipped-names.ts');
+  await writeFile(join(outdir, 'examples.json'), JSON.stringify(await examples(root, SHIPPED_NAMES)));
   return metafile;
 }

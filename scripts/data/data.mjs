@@ -13,7 +13,11 @@ import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { importSource, root } from '../bundle-module.mjs';
+import { nodePool } from '../../src/engine/merge/node-pool.ts';
+import { modelConverter } from '../../src/engine/merge/openapi.ts';
+import { closure } from '../../src/engine/merge/reachable-schema.ts';
+
+const root = process.cwd();
 
 const options = {
   kubernetes: { type: 'string' },
@@ -26,26 +30,26 @@ const options = {
 };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 if (values.servers) {
-  await (await importSource('test/cluster/record/index.ts')).recordServers(positionals);
+  await (await import('../../test/cluster/record/index.ts')).recordServers(positionals);
   process.exit(0);
 }
 if (values['custom-resources']) {
-  const { recordCustomResources } = await importSource('test/cluster/record/custom-resources.ts');
+  const { recordCustomResources } = await import('../../test/cluster/record/custom-resources.ts');
   console.log(`recorded ${await recordCustomResources(positionals[0])} custom resources`);
   process.exit(0);
 }
 if (values.updates) {
-  const { recordUpdates } = await importSource('test/cluster/record/updates.ts');
+  const { recordUpdates } = await import('../../test/cluster/record/updates.ts');
   console.log(`recorded ${await recordUpdates(positionals[0])} updates`);
   process.exit(0);
 }
 if (values.vectors) {
-  const { recordVectors } = await importSource('test/cluster/record/vectors.ts');
+  const { recordVectors } = await import('../../test/cluster/record/vectors.ts');
   console.log(`${await recordVectors(values.vectors, values.kubernetes)} rows have a new outcome`);
   process.exit(0);
 }
 if (values['merge-keys']) {
-  await (await importSource('scripts/data/merge-keys.ts')).writeMergeKeys(root, values['merge-keys']);
+  await (await import('./merge-keys.ts')).writeMergeKeys(root, values['merge-keys']);
   process.exit(0);
 }
 const { kubernetes = '' } = values;
@@ -64,7 +68,7 @@ const folder = mkdtempSync(join(tmpdir(), 'postern-data-'));
 try {
   copyFileSync(join(root, 'scripts/data/main.go'), join(folder, 'main.go'));
   await (values.libraries ? writeFromLibraries() : writeFromServer());
-  await (await importSource('scripts/data/go-shapes.ts')).writeShapes(root);
+  await (await import('./go-shapes.ts')).writeShapes(root);
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
@@ -89,7 +93,7 @@ async function writeFromServer() {
 }
 
 async function writeFromLibraries() {
-  const { kindsIn, mergeSchemaOfClient, withEarlierDefaults } = await importSource('scripts/data/from-libraries.ts');
+  const { kindsIn, mergeSchemaOfClient, withEarlierDefaults } = await import('./from-libraries.ts');
   const earlier = (place) => JSON.parse(readFileSync(join(root, place, `builtin-1.${minor - 1}.json`), 'utf8'));
   const earlierTypes = earlier('src/engine/kubernetes/types');
   const client = prepareLibraries(`v0.${minor}.${patch}`);
@@ -190,9 +194,6 @@ function subresourceTable(resources) {
 
 /** The merge schema of all kinds in the OpenAPI documents. */
 async function mergeSchema(documents, kinds) {
-  const [{ modelConverter }, { nodePool }, { closure }] = await Promise.all(
-    ['openapi', 'node-pool', 'reachable-schema'].map((name) => importSource(`src/engine/merge/${name}.ts`)),
-  );
   const models = new Map();
   /** The kinds of a document are those of its own group and version. */
   const roots = [];

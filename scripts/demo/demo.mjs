@@ -1,6 +1,6 @@
 /** `npm run demo [-- --output json]`: the demonstration of `src/apps/cli/demo.ts` over this repository's policies. */
 import { parseArgs } from 'node:util';
-import { importSource, root } from '../bundle-module.mjs';
+import { demo } from '../../src/apps/cli/demo.ts';
 
 function output() {
   try {
@@ -14,8 +14,6 @@ function output() {
 }
 
 const asked = output();
-process.chdir(root);
-const { demo } = await importSource('src/apps/cli/demo.ts');
 
 /** What the demonstration shows of the library: policies that change Pods, one that warns, and some that deny. */
 const CHANGING = ['default-resource-requests', 'inject-sidecar', 'security-context-defaults'];

@@ -2,12 +2,13 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { importSource, root } from '../bundle-module.mjs';
+import { servePages } from '../../src/apps/console/server.ts';
+import { browserPath, launchBrowser } from '../../test/apps/console/browser.ts';
+import { hundredClustersApi } from '../../test/apps/console/hundred-clusters.ts';
+import { largeFleetApi } from '../../test/apps/console/large-fleet.ts';
 
-const { servePages } = await importSource('src/apps/console/server.ts');
-const { largeFleetApi } = await importSource('test/apps/console/large-fleet.ts');
-const { hundredClustersApi } = await importSource('test/apps/console/hundred-clusters.ts');
-const { browserPath, launchBrowser } = await importSource('test/apps/console/browser.ts');
+const root = process.cwd();
+
 if (!browserPath) throw new Error('there is no Chromium; set CHROMIUM to its path');
 
 const folder = join(root, 'docs/images');

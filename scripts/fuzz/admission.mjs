@@ -4,7 +4,9 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
-import { importSource } from '../bundle-module.mjs';
+import { oracleProgram } from '../../test/cluster/oracle/oracle.ts';
+import { fuzzAdmission } from '../../test/fuzz/fuzz-admission.ts';
+import { prefilterFindings } from '../../test/fuzz/prefilter.ts';
 
 const { values } = parseArgs({
   options: {
@@ -17,10 +19,7 @@ const { values } = parseArgs({
     prefilter: { type: 'boolean', default: false },
   },
 });
-const fuzz = values.prefilter
-  ? (await importSource('test/fuzz/prefilter.ts')).prefilterFindings
-  : (await importSource('test/fuzz/fuzz-admission.ts')).fuzzAdmission;
-const { oracleProgram } = await importSource('test/cluster/oracle/oracle.ts');
+const fuzz = values.prefilter ? prefilterFindings : fuzzAdmission;
 const oracle = values.oracle === 'none' ? undefined : (values.oracle ?? (await oracleProgram(values.kubernetes)));
 const count = Number(values.count);
 const findings = await fuzz(Number(values.seed), count, oracle, values.kubernetes, (done) => {

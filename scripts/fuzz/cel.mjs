@@ -1,6 +1,7 @@
 /** `npm run fuzz -- cel --seed N --count M [--oracle <binary>|none] [--kubernetes 1.37] [--show K]`: random expressions, see test/fuzz/cel.ts. */
 import { parseArgs } from 'node:util';
-import { importSource } from '../bundle-module.mjs';
+import { oracleProgram } from '../../test/cluster/oracle/oracle.ts';
+import { fuzzCel } from '../../test/fuzz/cel.ts';
 
 const { values } = parseArgs({
   options: {
@@ -11,8 +12,6 @@ const { values } = parseArgs({
     show: { type: 'string', default: '20' },
   },
 });
-const { fuzzCel } = await importSource('test/fuzz/cel.ts');
-const { oracleProgram } = await importSource('test/cluster/oracle/oracle.ts');
 const oracle = values.oracle === 'none' ? undefined : (values.oracle ?? (await oracleProgram(values.kubernetes)));
 const count = Number(values.count);
 const findings = await fuzzCel(Number(values.seed), count, oracle, values.kubernetes, (done) => {

@@ -1,6 +1,7 @@
 /** `npm run fuzz -- import [--kyverno <command>] [--seed N] [--count M] [--show K]`: random policies of Kyverno, a third of them from test/fuzz/kyverno-cel.ts. */
 import { parseArgs } from 'node:util';
-import { importSource } from '../bundle-module.mjs';
+import { fuzzKyverno, kyvernoCommand } from '../../test/fuzz/kyverno.ts';
+import { fuzzKyvernoCel } from '../../test/fuzz/kyverno-cel.ts';
 
 const { values } = parseArgs({
   options: {
@@ -10,8 +11,6 @@ const { values } = parseArgs({
     show: { type: 'string', default: '10' },
   },
 });
-const { fuzzKyverno, kyvernoCommand } = await importSource('test/fuzz/kyverno.ts');
-const { fuzzKyvernoCel } = await importSource('test/fuzz/kyverno-cel.ts');
 const [seed, count] = [Number(values.seed), Number(values.count)];
 const kyverno = values.kyverno ?? (await kyvernoCommand()) ?? 'kyverno';
 

@@ -1,7 +1,7 @@
 /** Chooses the test files that have to notice the mutants. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { neededBuild } from '../../test/support/needed-build.ts';
+import { neededBuild } from '../../test/suites.ts';
 import { filesBelow, UsageError } from './targets.ts';
 
 /** The tests of the whole function are in `test/runtime/serve`, and they run the sources of all these folders. */

@@ -1,7 +1,9 @@
 /** `npm run site`: builds the manual as a site in site/dist, and serves it. With `-- --build` it only builds. */
 
+import { SHIPPED_NAMES } from '../../src/authoring/catalog/shipped-names.ts';
 import { examples } from '../build/console-examples.mjs';
-import { importSource, root } from '../bundle-module.mjs';
+import { site } from './site.ts';
 
-const { site } = await importSource('scripts/site/site.ts');
-await site(root, await examples(), process.argv.slice(2));
+const root = process.cwd();
+
+await site(root, await examples(root, SHIPPED_NAMES), process.argv.slice(2));

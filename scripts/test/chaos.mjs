@@ -1,7 +1,6 @@
 /** `npm run chaos`: serves a cluster through each fault of a store, and prints what requests got. See test/chaos/faults.ts. */
-import { importSource } from '../bundle-module.mjs';
+import { FAULTS, runFault } from '../../test/chaos/faults.ts';
 
-const { FAULTS, runFault } = await importSource('test/chaos/faults.ts');
 const names = Object.keys(FAULTS);
 console.log(`${'fault, for 1.5 s'.padEnd(58)}${'responses'.padEnd(32)}new bundle`);
 // a server waits for requests; here, only deadlines are left to wait for, and Node ends before they pass

@@ -2,7 +2,10 @@
 import { relative } from 'node:path';
 
 /** The fields that we read of vitest's JSON report. */
-interface Report {
+export interface Report {
+  readonly numPassedTests?: number;
+  readonly numFailedTests?: number;
+  readonly numPendingTests?: number;
   readonly testResults?: readonly FileResult[];
 }
 

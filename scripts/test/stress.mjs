@@ -1,12 +1,11 @@
 /** `npm run stress [-- <scale>]`: the scenarios of test/stress/scenarios.ts at full length, or at a share of it. Needs `npm run build`. */
-import { importSource } from '../bundle-module.mjs';
+import { SCENARIOS } from '../../test/stress/scenarios.ts';
 
 const scale = Number(process.argv[2] ?? 1);
 if (!(scale > 0 && scale <= 1)) {
   console.error('usage: npm run stress -- <share of the full length, above 0 and up to 1>');
   process.exit(2);
 }
-const { SCENARIOS } = await importSource('test/stress/scenarios.ts');
 let failed = 0;
 for (const [name, run] of Object.entries(SCENARIOS)) {
   const { seen, wrong } = await run(scale);

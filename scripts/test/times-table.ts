@@ -1,5 +1,4 @@
-/** `npm run test:times`: where the time of the checks went. Each step, build and test file counts with its last run. */
-import { existsSync, readFileSync } from 'node:fs';
+/** Tables of where the time of the checks went. Each step, build and test file counts with its last run. */
 
 interface Row {
   readonly kind: string;
@@ -9,18 +8,30 @@ interface Row {
   readonly cpu: number;
 }
 
-/** Rows with less CPU time and less waiting than this are summed up in one line, unless `--all` is given. */
-const SMALL_SECONDS = 10;
+const HEAD = '  CPU s  elapsed s';
 
-/** `text` has the lines that test/support/times.ts describes. */
-export function timesTable(text: string, smallSeconds: number): string {
+/** `text` has the lines that test/support/times.ts describes. The row with the most CPU time comes first. */
+function rowsIn(text: string): Row[] {
   const latest = new Map<string, Row>();
   for (const line of text.split('\n').filter(Boolean)) {
     const [kind = '', name = '', elapsed, user, system] = line.split('\t');
     latest.set(`${kind}\t${name}`, { kind, name, elapsed: Number(elapsed), cpu: Number(user) + Number(system) });
   }
-  const rows = [...latest.values()].sort((a, b) => b.cpu - a.cpu);
-  const lines = ['  CPU s  elapsed s'];
+  return [...latest.values()].sort((a, b) => b.cpu - a.cpu);
+}
+
+/** The lines of a table of the ten test files with the most CPU time. Without a test file there is no line. */
+export function slowestFiles(text: string): string[] {
+  const files = rowsIn(text).filter(({ kind }) => kind.endsWith('test'));
+  if (files.length === 0) return [];
+
+  return [`${HEAD}  slowest files`, ...files.slice(0, 10).map((row) => lineOf([row], `test/${row.name}`))];
+}
+
+/** Rows with less CPU time than `smallSeconds`, and little waiting, are summed up in one line. */
+export function timesTable(text: string, smallSeconds: number): string {
+  const rows = rowsIn(text);
+  const lines = [HEAD];
   for (const kind of new Set(rows.map((row) => row.kind))) {
     const ofKind = rows.filter((row) => row.kind === kind);
     const small = ofKind.filter(({ cpu, elapsed }) => cpu < smallSeconds && elapsed < 3 * smallSeconds);
@@ -34,10 +45,4 @@ export function timesTable(text: string, smallSeconds: number): string {
 function lineOf(rows: readonly Row[], label: string): string {
   const sum = (field: 'cpu' | 'elapsed'): string => rows.reduce((total, row) => total + row[field], 0).toFixed(0);
   return `${sum('cpu').padStart(7)}${sum('elapsed').padStart(11)}  ${label}`;
-}
-
-export function printTimes(file: string, args: readonly string[]): void {
-  if (!existsSync(file))
-    console.log('Nothing was measured yet. Run .ci/run, `npm test` or `npm run test:cluster` first.');
-  else console.log(timesTable(readFileSync(file, 'utf8'), args.includes('--all') ? 0 : SMALL_SECONDS));
 }

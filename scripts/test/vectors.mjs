@@ -4,17 +4,25 @@
  *
  * `test/conformance/read-cases.ts` says where the outcomes of other versions than 1.36 are.
  *
- * A suite is a module `test/conformance/<suite>.ts` with `loadCases(text)` → cases with an `id`, and `runCase(case, version)`
+ * A suite is a module of `SUITES` with `loadCases(text)` → cases with an `id`, and `runCase(case, version)`
  * → the fields that differ, each `{field, expected, actual}`; no field means that the case passed.
  * A suite whose vectors are a folder has `loadFolder(path)` instead of `loadCases`.
  */
-import { readFileSync } from 'node:fs';
-import { readdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
-import { importSource, root } from '../bundle-module.mjs';
+import { EXACT_VERSIONS } from '../../src/engine/kubernetes/versions.ts';
+import { readCases } from '../../test/conformance/read-cases.ts';
 
-const folder = join(root, 'test', 'conformance');
+const SUITES = {
+  admission: () => import('../../test/conformance/admission.ts'),
+  cel: () => import('../../test/conformance/cel.ts'),
+  images: () => import('../../test/conformance/images.ts'),
+  intake: () => import('../../test/conformance/intake.ts'),
+  merge: () => import('../../test/conformance/merge.ts'),
+  'pod-security': () => import('../../test/conformance/pod-security.ts'),
+  prefilter: () => import('../../test/conformance/prefilter.ts'),
+  sigstore: () => import('../../test/conformance/sigstore.ts'),
+};
 
 function usage(message) {
   process.stderr.write(
@@ -42,16 +50,10 @@ function options() {
 const { values, positionals } = options();
 const [suite, file] = positionals;
 if (!suite || !file || positionals.length > 2) usage('a suite and a file are needed');
-const suites = (await readdir(folder).catch(() => []))
-  .filter(
-    (name) => name.endsWith('.ts') && /export (async )?function runCase/.test(readFileSync(join(folder, name), 'utf8')),
-  )
-  .map((name) => name.slice(0, -3));
-if (!suites.includes(suite)) usage(`no suite \`${suite}\`; there are: ${suites.join(', ') || 'none'}`);
+const suites = Object.keys(SUITES);
+if (!suites.includes(suite)) usage(`no suite \`${suite}\`; there are: ${suites.join(', ')}`);
 
-const { loadCases, loadFolder, runCase, summary } = await importSource(`test/conformance/${suite}.ts`);
-const { readCases } = await importSource('test/conformance/read-cases.ts');
-const { EXACT_VERSIONS } = await importSource('src/engine/kubernetes/versions.ts');
+const { loadCases, loadFolder, runCase, summary } = await SUITES[suite]();
 const { kubernetes } = values;
 if (kubernetes !== undefined && !EXACT_VERSIONS.includes(kubernetes)) {
   usage(`no outcomes for \`${kubernetes}\`; there are those of ${EXACT_VERSIONS.join(', ')}`);

@@ -23,6 +23,8 @@ describe('npm run demo', () => {
   });
 
   it('refuses an unknown output format', async () => {
-    await expect(run(NODE, ['scripts/demo/demo.mjs', '--output', 'xml'])).rejects.toMatchObject({ code: 2 });
+    await expect(run(NODE, ['scripts/run.mjs', 'scripts/demo/demo.mjs', '--output', 'xml'])).rejects.toMatchObject({
+      code: 2,
+    });
   });
 });

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { posix } from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { isFresh, removeStaleBuild } from '../../scripts/build/freshness.ts';
-import { neededBuild } from './needed-build.ts';
+import { neededBuild } from '../suites.ts';
 
 export default function setup(project: TestProject): void {
   const { root } = project.config;

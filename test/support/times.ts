@@ -5,7 +5,12 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
  * One line for each measurement, with tabs between the fields: kind, name, elapsed seconds, user CPU seconds and system CPU seconds.
  * `.ci/run` appends its steps in the same form.
  */
-export const TIMES_FILE = process.env['POSTERN_TEST_TIMES'] ?? 'test/times.tsv';
+const TIMES_FILE = process.env['POSTERN_TEST_TIMES'] ?? 'test/times.tsv';
+
+/** The lines of all measurements so far. */
+export function recordedTimes(): string {
+  return existsSync(TIMES_FILE) ? readFileSync(TIMES_FILE, 'utf8') : '';
+}
 
 /** Linux gives the times in /proc in hundredths of a second (`USER_HZ`, see proc(5)). */
 const TICKS_PER_SECOND = 100;
@@ -15,7 +20,11 @@ function readClocks(): number[] {
   const { user, system } = process.cpuUsage();
   const stat = existsSync('/proc/self/stat') ? readFileSync('/proc/self/stat', 'utf8') : '';
   // The fields `cutime` and `cstime`, counted from the end of the process's name, which may have spaces.
-  const [childUser = 0, childSystem = 0] = stat.split(') ').at(-1).split(' ').slice(13, 15).map(Number);
+  const [childUser = 0, childSystem = 0] = stat
+    .slice(stat.lastIndexOf(') ') + 2)
+    .split(' ')
+    .slice(13, 15)
+    .map(Number);
   return [process.uptime(), user / 1e6 + childUser / TICKS_PER_SECOND, system / 1e6 + childSystem / TICKS_PER_SECOND];
 }
 
@@ -23,7 +32,7 @@ function readClocks(): number[] {
 export function startTimer(): (kind: string, name: string) => void {
   const before = readClocks();
   return (kind, name) => {
-    const seconds = readClocks().map((now, index) => (now - before[index]).toFixed(2));
+    const seconds = readClocks().map((now, index) => (now - Number(before[index])).toFixed(2));
     appendFileSync(TIMES_FILE, `${[kind, name, ...seconds].join('\t')}\n`);
   };
 }

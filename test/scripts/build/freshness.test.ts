@@ -2,7 +2,6 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { isFresh, removeStaleBuild, STAMP, START_STAMP, sourceDigest } from '../../../scripts/build/freshness.ts';
-import { neededBuild } from '../../support/needed-build.ts';
 import { projectWith, writeFiles } from '../project.ts';
 
 it.each([
@@ -19,14 +18,4 @@ it.each([
 
   removeStaleBuild(root);
   expect(existsSync(join(root, 'dist'))).toBe(row.isKept);
-});
-
-it.each([
-  { build: 'nothing', files: ['test/runtime/serve/app.test.ts', 'test/runtime/serve/slow-store.long.test.ts'] },
-  { build: 'workers', files: ['test/runtime/serve/app.test.ts', 'test/runtime/store/worker-store.test.ts'] },
-  { build: 'everything', files: ['test/e2e/built-worker.test.ts', 'test/dist/proxy.test.ts'] },
-  { build: 'everything', files: ['test/manual.long.test.ts'] },
-  { build: 'everything', files: ['test/cluster/docs.cluster.ts'] },
-])('a run of $files builds $build', ({ files, build }) => {
-  expect(neededBuild(files)).toBe(build);
 });

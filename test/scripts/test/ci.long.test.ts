@@ -4,6 +4,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { failureLines } from '../../../scripts/test/failures.ts';
+import { slowestFiles } from '../../../scripts/test/times-table.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 function folderWith(files) {
@@ -56,6 +57,22 @@ it('.ci/run names the failures of an early step again before its last line', () 
   ]);
 });
 
+it('.ci/run prints the slowest files above its last line', () => {
+  const environment = environmentWithNpm('*--slowest) echo the table;;');
+
+  expect(endOf('.ci/run', [], environment, 2)).toEqual(['the table\n15 passed, 0 failed, 6 skipped', 0]);
+});
+
+it('the slowest files are the ten with the most CPU time, without steps and builds', () => {
+  const files = Array.from({ length: 12 }, (_, index) => `test\t${index}.test.ts\t1\t${index}\t1`);
+  const others = ['cluster test\ta.cluster.ts\t90\t20\t10', 'step\tnpm test\t99\t99\t0', 'build\tetcd\t99\t99\t0'];
+
+  const [, first, ...rest] = slowestFiles([...files, ...others].join('\n'));
+
+  expect(first).toMatch(/^ +30 +90 {2}test\/a\.cluster\.ts$/);
+  expect(rest.map((line) => Number(/test\/(\d+)/.exec(line)[1]))).toEqual([11, 10, 9, 8, 7, 6, 5, 4, 3]);
+});
+
 it('a failed test, and a file that could not run, each get one line', () => {
   const passed = { fullName: 'subtracts', status: 'passed', failureMessages: [] };
   const failed = { fullName: 'adds', status: 'failed', failureMessages: ['expected 3\n  to be 4'] };
@@ -79,5 +96,6 @@ it.each([
   const folder = folderWith(programs);
   symlinkSync(process.execPath, join(folder, 'node'));
   const env = { PATH: folder, POSTERN_CLUSTER_PROGRAMS: folder, POSTERN_TEST_NO_SKIP: noSkip };
-  expect(endOf(process.execPath, ['scripts/test/cluster.mjs'], env)).toEqual([expect.stringMatching(line), status]);
+  const args = ['scripts/run.mjs', 'scripts/test/cluster.mjs'];
+  expect(endOf(process.execPath, args, env)).toEqual([expect.stringMatching(line), status]);
 });

@@ -49,8 +49,7 @@ const [group = '', name = '', ...flags] = process.argv.slice(2);
 const programs = new Map(Object.entries(PROGRAMS[group] ?? {}));
 const program = programs.get(name);
 if (program) {
-  const runner = program.file.endsWith('.ts') ? ['scripts/run.mjs'] : [];
-  const args = [...(program.nodeFlags ?? []), ...runner, program.file, ...flags];
+  const args = [...(program.nodeFlags ?? []), 'scripts/run.mjs', program.file, ...flags];
   if (group === 'bench') process.exitCode = buildIfStale() ? await runWithoutLeftovers(args) : 1;
   else process.exitCode = spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
 } else {
