@@ -74,7 +74,6 @@ export type { Intent } from './publish/intent.ts';
 export { makeMove } from './publish/make-move.ts';
 export { applyMove, type MovePlan, NEVER, planMove } from './publish/move.ts';
 export { nativePolicies } from './publish/native-policies.ts';
-export { heldText } from './publish/older-readers.ts';
 export { openDenials } from './publish/open-denials.ts';
 export { outdatedFilters } from './publish/outdated-filters.ts';
 export { signStore } from './publish/sign-store.ts';

@@ -119,14 +119,6 @@ export function createJudge(site, scheduler, random, commits, isSkewed, count, s
       rolledBack = [];
   }
 
-  /** A holding channel has the policies of the revision in its name. Only its labels can change. */
-  async function noteHolding(channel) {
-    const [origin, revision] = channel.split('.held-at-');
-    const { labels } = await site.read(`channels/${channel}.json`);
-    if (!history[channel]) count('cluster held');
-    history[channel] = [{ stable: { ...history[origin][revision - 1].stable, labels } }];
-  }
-
   const judge = {
     wanted,
     history,
@@ -145,7 +137,6 @@ export function createJudge(site, scheduler, random, commits, isSkewed, count, s
       for (const [name, model] of Object.entries(models)) {
         const { channel } = (await site.read(`clusters/${name}.json`)) ?? {};
         if (!channel) continue;
-        if (channel.includes('.held-at-')) await noteHolding(channel);
         const isJoining = channel !== model.joined?.channel;
         if (isJoining) model.joined = { channel, labels: actor.commit.clusters[name].labels };
         const [view, last] = [wanted(name), model.past.at(-1)];

@@ -1,7 +1,7 @@
 /**
  * The senders and local copies in the clusters. They read the store with the code of the last release.
  *
- * No bundle is too new for that release. To test holding channels all the same, the cluster `one` at times pretends that
+ * No bundle is too new for that release. To test "deploy first" all the same, the cluster `one` at times pretends that
  * it reads no bundle after `OLDER_FORMAT`.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -17,7 +17,7 @@ export function createReaders(site, random, count, hidesFormat) {
   const { store } = site;
   const bundleFormats = new Map();
   let isOneOlder = false;
-  let isSilent = false;
+  let channelOfOne = '';
 
   /** Reads what a Pod reads after a restart. Returns the newest bundle format among that. */
   async function readAll(name) {
@@ -39,7 +39,12 @@ export function createReaders(site, random, count, hidesFormat) {
   }
 
   return {
-    async check() {
+    /** `actor` has just written. Only a new revision waits for readers: a rollback does not, nor a change of channel. */
+    async check(actor) {
+      const { channel } = (await site.read(clusterKey('one'))) ?? {};
+      if (actor?.kind === 'rollback' || channel !== channelOfOne) isOneOlder &&= (await readAll('one')) <= OLDER_FORMAT;
+      channelOfOne = channel;
+
       for (const name of NAMES) {
         const format = await readAll(name).catch((cause) => {
           throw new Error(`the last release in ${name} cannot read what it needs: ${cause.message}`, { cause });
@@ -56,7 +61,6 @@ export function createReaders(site, random, count, hidesFormat) {
 
       const report = JSON.parse(gunzipSync(bytes));
       report.sender.format = OLDER_FORMAT;
-      if (isSilent) report.sender.time = '2026-01-01T00:00:00Z';
       await putDocument(store, probeKey(name), new Uint8Array(gzipSync(JSON.stringify(report))));
     },
 
@@ -70,8 +74,7 @@ export function createReaders(site, random, count, hidesFormat) {
     /** Between commands. As the manual says, a team goes back only while the store has nothing newer. Returns what it did. */
     async changeByChance() {
       isOneOlder = (await readAll('one')) <= OLDER_FORMAT && random.chance(0.75);
-      isSilent = random.chance(0.5);
-      return `one has ${isOneOlder ? 'an older' : 'a current'} reader${isSilent ? ', and is silent if that is old' : ''}`;
+      return `one has ${isOneOlder ? 'an older' : 'a current'} reader`;
     },
   };
 }

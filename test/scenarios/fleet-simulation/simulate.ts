@@ -158,7 +158,7 @@ async function run(seed, broken, count, trace) {
       for (const name of NAMES) judge.allowPast(name);
     }
     await judge.afterWrite(actor);
-    await readers.check();
+    await readers.check(actor);
     if (actor.kind === 'roll-up') await records.check();
     if (state.isConnected && !site.isDown) await judge.sample(3);
   }
@@ -210,9 +210,7 @@ async function run(seed, broken, count, trace) {
     if (kind === 'sync' && out) applyFiles();
     for (const name of NAMES) {
       const settings = commit.clusters[name];
-      const isHeld = result.warnings?.some((warning) => warning.startsWith(`${name} keeps its policies`));
-      const isOfCommit =
-        !isHeld && settings.channel === 'stable' && (kind === 'sync' || (kind === 'publish' && !flags.candidate));
+      const isOfCommit = settings.channel === 'stable' && (kind === 'sync' || (kind === 'publish' && !flags.candidate));
       const view = isOfCommit ? { commit, labels: settings.labels } : judge.wanted(name);
       if (kind === 'sync' && result.clusters.some((one) => one.name === name)) {
         await judge.enforces('sync exits 0', name, view, settings);

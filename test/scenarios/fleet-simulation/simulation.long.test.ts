@@ -35,7 +35,6 @@ it('the rule holds, exit 0 and status are true, and a sync converges', { timeout
     'switched to postern',
     'format raised',
     'format held back',
-    'cluster held',
     'roll-up ok',
     'function upgraded',
     'function went back',

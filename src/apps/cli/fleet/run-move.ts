@@ -4,7 +4,6 @@ import { type ExitCode, type Io, printDiagnostics, shortDigest, someOf, wrap } f
 import {
   candidateText,
   type Fleet,
-  heldText,
   type Intent,
   type MovePlan,
   makeMove,
@@ -44,7 +43,6 @@ export async function runMove(
   const isDeclared = (name: string): boolean => Object.hasOwn(fleet.project.clusters, name);
   const lines = [
     ...unfinishedRollback(plan, isDryRun),
-    ...plan.held.map((reader) => heldText(reader, intent.channel)),
     ...candidateLines(plan, isDryRun),
     ...moveLines(plan, isDryRun),
     ...clusterLines(plan),

@@ -6,7 +6,6 @@ import { hasAccess } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { lookupText } from '#runtime/facts';
 import type { FleetRouting } from '../bundles/routings.ts';
-import { isHoldingChannel } from '../documents/channels.ts';
 import type { Connection } from '../documents/connection.ts';
 import { connectionOf, OWN_NAMESPACE, routingOptionsOf, senderKeyOf } from '../documents/connection.ts';
 import { type Endpoint, webhookEndpointOf } from '../objects/installed.ts';
@@ -56,8 +55,7 @@ const onOrOff = (value: unknown): string => (value ? 'on' : 'off');
 const SETTINGS = {
   channel: {
     read: ({ document }) => document.channel,
-    pending: (old) =>
-      `it still follows the channel ${old}${isHoldingChannel(old) ? ', until its Pods report a newer version' : ''}`,
+    pending: (old) => `it still follows the channel ${old}`,
   },
   Kubernetes: {
     read: ({ document }) => document.kubernetes,

@@ -54,20 +54,13 @@ export async function channelNames(store: BundleStore): Promise<readonly string[
   return listDocumentNames(store, FOLDERS.channels);
 }
 
-/** How many characters of a channel's name are kept in those of its holding channels. */
+/** How many characters of a channel's name the names of its holding channels have kept. */
 const KEPT_OF_NAME = 44;
 
 /**
- * Names a holding channel: a copy of a revision, for clusters whose Pods cannot read the next one
- * (publish/older-readers.ts). An example is `stable.held-at-7`. The first part is cut, because a name may have at most
- * 63 characters.
- *
- * Only this suffix marks a holding channel in the store, so `isHoldingChannel` must go on recognising it.
+ * Whether a name is that of a holding channel, such as `stable.held-at-7`. No command makes one, but a store can have
+ * them: each is a copy of a revision, for clusters whose Pods could not read the next one.
  */
-export function holdingChannelName(name: string, revision: number): string {
-  return `${name.slice(0, KEPT_OF_NAME)}.held-at-${revision}`;
-}
-
 export function isHoldingChannel(name: string): boolean {
   return /\.held-at-\d+$/.test(name);
 }

@@ -34,7 +34,7 @@ import { connectFixesFor } from './connect-fixes.ts';
 import { type Effects, effectsOf } from './effects.ts';
 import { type Intent, type MoveTarget, resolveMoveTarget, wayOf } from './intent.ts';
 import { type ChannelMember, channelMembers, labelChanges } from './members.ts';
-import { holdClusters, type OlderReader, readersToHold } from './older-readers.ts';
+import { refuseOlderReaders } from './older-readers.ts';
 import { guardPolicies, guardSecrets } from './policy-guards.ts';
 import { commitOfBundle } from './restored-commit.ts';
 import { rollbackFields } from './rolled-back.ts';
@@ -56,11 +56,6 @@ export interface MovePlan extends MoveTarget, Effects {
    * then checks the commit even for a promotion from another channel.
    */
   readonly changesLabels: boolean;
-  /**
-   * The senders and servers in clusters that cannot read the new revision's store format. `applyMove` first puts their
-   * clusters into a holding channel, where they keep their policies (older-readers.ts).
-   */
-  readonly held: readonly OlderReader[];
   /** The command that gives pending clusters their webhooks without undoing this move, in backticks. */
   readonly sync: string;
   /** How each pending cluster that postern.yaml lacks gets its webhooks, by its name. */
@@ -124,7 +119,6 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
       changesByPolicy: [],
       policyNames,
       changesLabels: false,
-      held: [],
       sync,
       connectFixes: connectFixesFor(fleet, effects.pending, stored, compiled),
       warnings: [],
@@ -159,7 +153,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   // Add its pins, and the format of its bundles.
   const effects = await effectsOf(fleet, intent, next, target, stored);
   const channel = await withBundleFormat(archive, { ...next, pins: effects.pins }, compiled, current);
-  const held = await readersToHold(fleet, intent.channel, target, channel, stored.clusters);
+  await refuseOlderReaders(fleet, intent.channel, target, channel, stored.clusters);
   return {
     ...target,
     ...effects,
@@ -170,7 +164,6 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
     changesByPolicy,
     policyNames,
     changesLabels,
-    held,
     sync,
     connectFixes: connectFixesFor(fleet, effects.pending, stored, compiled),
     warnings,
@@ -181,10 +174,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
  * Carries out a plan, and returns the channel. The new revision takes effect only with the last write. Throws
  * `Overtaken` if somebody else has moved the channel first.
  */
-export async function applyMove(
-  fleet: Fleet,
-  { intent, found, channel, isUnchanged, held }: MovePlan,
-): Promise<Channel> {
+export async function applyMove(fleet: Fleet, { intent, found, channel, isUnchanged }: MovePlan): Promise<Channel> {
   const { store, archive } = fleet;
   if (intent.kind === 'publish') {
     // Also when the channel does not move: the bundle may have been lost or damaged.
@@ -198,7 +188,6 @@ export async function applyMove(
     await noteBundleOrigin(store, intent.channel, channel.digest, await bringsFile(store, intent, channel.digest));
   if (isUnchanged) return channel;
 
-  if (found && held.length > 0) await holdClusters(fleet, intent.channel, found.channel, held);
   await archive.storeRoutings((channel.pins ?? []).map(({ routing }) => routing));
 
   const { revision: _, createdAt, ...content } = channel;

@@ -23,7 +23,6 @@ import { planRelabel } from '../publish/relabel.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import { requirePublishedCommit } from '../rollout/published-commit.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
-import { withReadableChannel } from './held-clusters.ts';
 import { requireSourceAddress } from './source-address.ts';
 
 /**
@@ -68,9 +67,7 @@ async function connect(
   const present = declaredIn(fleet.project, name) ?? (before && declarationOf(fleet.project, name, before));
   if (!present && changes.channel === undefined) await refuseLostSettings(fleet, name);
 
-  const wanted = { ...present, ...changes };
-  const settings = before ? await withReadableChannel(fleet, name, before, wanted) : wanted;
-
+  const settings = { ...present, ...changes };
   await requireSourceAddress(fleet, [[name, settings]]);
   const isNewContext = changes.context !== undefined;
   const formerView = before && (await readWantedView(fleet, name, before));

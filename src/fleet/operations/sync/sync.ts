@@ -11,7 +11,6 @@ import { adoptCommand, rolesCommand } from '../hints.ts';
 import { throughGate } from '../publish/gate.ts';
 import { guardStops } from '../publish/guards.ts';
 import { applyMove, type MovePlan } from '../publish/move.ts';
-import { holdClusters } from '../publish/older-readers.ts';
 import { suspensionWarnings } from '../publish/suspension-gaps.ts';
 import { openDenialWarning } from '../render/default-warnings.ts';
 import type { ClusterRequest } from '../render/input.ts';
@@ -20,7 +19,6 @@ import { type CommitRecorder, requirePublishedCommit } from '../rollout/publishe
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { refuseConflicts } from '../rollout/views.ts';
-import { holdWarnings, revisionKeptBy, withHeldClusters } from './held-clusters.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { newChannelWarnings, refuseLostChannels } from './new-channels.ts';
 import { isIncident, type SyncJob, type SyncRequest, syncWayOf } from './plan-channels.ts';
@@ -73,15 +71,12 @@ function syncedDocuments({ project }: Fleet): readonly string[] {
   return [...channels.map(channelKey), ...Object.keys(project.clusters).map(clusterKey)];
 }
 
-/** Runs the steps of a sync. `hasHeldClusters` is set when it begins again, after it has written to the store. */
-async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = false): Promise<SyncResult> {
-  const { clusters: stored } = await readClusters(declaredFleet.store);
-  // In `fleet`, a cluster whose Pods cannot read its declared channel is declared for the one that it has.
-  const { fleet, warnings: heldWarnings } = await withHeldClusters(declaredFleet, request, stored);
+async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
   const { project, store } = fleet;
   const { isDryRun = false, delivery } = request;
 
   // Refuse what is wrong with the whole fleet.
+  const { clusters: stored } = await readClusters(store);
   const selection = await selectClusters(fleet, request, stored);
   await refuseLostChannels(fleet, delivery, selection);
   const commit = await checkFleet(fleet, request, selection);
@@ -91,7 +86,7 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
   const { moves, withheld, channels, gains, transitions } = publication;
 
   const signedByOtherKey = await checkUnwrittenChannels(fleet, request, selection, moves);
-  const warnings = [...heldWarnings, ...(await fleetWarnings(fleet, request, selection, publication))];
+  const warnings = await fleetWarnings(fleet, request, selection, publication);
   const exceptions = await endingExceptions(fleet, channels);
   const adopt = await adoptCommand(fleet, delivery);
   const common = { undeclared: selection.undeclared, adopt, exceptions, transitions, signedByOtherKey };
@@ -105,24 +100,11 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
   // It reads `channels` at each call: before the step "Publish" it gives the planned channel, and then the stored one.
   const channelOf = ({ settings }: ClusterRequest) => channels.get(settings.channel ?? project.channel) as Channel;
   const publishes = !isDryRun && moves.some(({ isUnchanged }) => !isUnchanged);
-  const checksRights = publishes && hasAccess(delivery) && !hasHeldClusters;
-  // A cluster that is about to be held needs no rights for the new revision.
-  const channelToPlan = (cluster: ClusterRequest): Channel =>
-    (isDryRun ? undefined : revisionKeptBy(project, cluster.name, moves)) ?? channelOf(cluster);
-  const { all: planned, refused } = await planClusters(fleet, requests, channelToPlan, { isDryRun, checksRights });
+  const checksRights = publishes && hasAccess(delivery);
+  const { all: planned, refused } = await planClusters(fleet, requests, channelOf, { isDryRun, checksRights });
   if (refused.length > 0) {
     const clusters = await deliverClusters(fleet, refused, channelOf, true);
     return { moves: [], withheld: LACKS_RIGHTS, clusters, ...common, warnings };
-  }
-
-  // Clusters that cannot read a revision leave its channel. That changes their plans, so the sync begins again.
-  const leavingWarnings = holdWarnings(declaredFleet.project, moves);
-  const leaving = moves.find(({ held }) => held.length > 0);
-  if (leaving?.found && !isDryRun) {
-    await holdClusters(fleet, leaving.intent.channel, leaving.found.channel, leaving.held);
-    const result = await sync(declaredFleet, request, true);
-    // The second run warns only of the held clusters that postern.yaml declares.
-    return { ...result, warnings: [...new Set([...leavingWarnings, ...result.warnings])] };
   }
 
   // Publish.
@@ -145,7 +127,7 @@ async function sync(declaredFleet: Fleet, request: SyncJob, hasHeldClusters = fa
       ...selection.broken,
     ],
     ...common,
-    warnings: [...leavingWarnings, ...warnings, ...(await reserveWarnings(store))],
+    warnings: [...warnings, ...(await reserveWarnings(store))],
     ...(delivery.kind === 'export' && { out: delivery.folder, removed }),
   };
 }
