@@ -18,38 +18,64 @@ import type { Fleet } from '../fleet.ts';
 import { configurationAsJson, installedIn, isVacated, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, joinReferences, refuseForeign } from '../objects/objects.ts';
 import { retryWhileDenied } from '../objects/suspend.ts';
-import { awaitServing, type ProbeFailure, probeCluster, SETTLE_MS, showsOutage } from '../observe/probe.ts';
+import { awaitServing, type ProbeFailure, probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { explainProbeFailure } from '../observe/probe-cause.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
 import type { Plan } from '../plan/plan.ts';
 import { preflightConfiguration } from '../render/configurations.ts';
 import { snapshotProblem } from '../state/facts-condition.ts';
-import { withFreshReserve } from './copy-reserve.ts';
+import { makeDueReserve } from './copy-reserve.ts';
+import { type DeliveryResult, done, type Outcome, observeAgain, renderAgain, type Step } from './delivery.ts';
 import { applyEarlyExceptions } from './excepted-objects.ts';
+import { DELIVERED_IN_OUTAGE, decideOnOutage } from './in-outage.ts';
 import { withRenewal } from './live-facts.ts';
-import { DELIVERED_IN_OUTAGE, loosen, outageDelivery, unneededNative } from './loosen.ts';
+import { loosen, unneededNative } from './loosen.ts';
 import { applyNative, applyNativeAndWait, pruneNative } from './native-order.ts';
-import type { DeliveryResult, Preparation, Verify } from './prepare.ts';
-import { applyRights, prepareFunction, tryToApplyRights, withOldSources } from './prepare.ts';
+import { type Preparation, prepareFunction, type Verify, withOldSources } from './prepare.ts';
+import { applyRights, provideInCluster, tryToApplyRights } from './provide-facts.ts';
 import { endRotation, isSaved, updateRecord } from './record.ts';
 import { hasNewRanges, restoreRanges } from './source-ranges.ts';
+
+const PROVIDER = provideInCluster({ canRetryDenied: true });
 
 /**
  * Applies a plan to its cluster. A failed probe is returned as `failure`. Throws `InputError` if the cluster cannot be
  * read or changed.
  */
-export async function applyPlan(fleet: Fleet, planned: Plan): Promise<DeliveryResult> {
-  const { name } = planned.request;
-  const client = fleet.cluster(planned.connection.context);
-  const actions = changeLines(planned.request, planned.changes);
-  const prepared = await prepare(fleet, await applyEarlyExceptions(fleet, planned), actions.length > 0);
-  if (prepared.failure)
-    return { ...(await applyWithoutProbe(fleet, prepared, prepared.failure, actions)), denied: prepared.denied };
+export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Outcome<DeliveryResult>> {
+  const { request, changes, published } = planned;
+  const actions = changeLines(request, changes);
+  const prepareAndApply: Step<DeliveryResult> = (plan) =>
+    prepare(fleet, plan, actions.length > 0, (prepared) => applyPrepared(fleet, prepared, actions));
 
-  // Go on with the prepared plan, because a fallback to snapshots can bring other webhooks. A new reserve changes the
-  // local copy's ConfigMap, which is among the objects of `applyRights`.
-  const plan = await withFreshReserve(fleet, prepared.plan);
-  if (plan !== prepared.plan) await tryToApplyRights(fleet, plan);
+  const hasChangedCluster = await applyEarlyExceptions(fleet, planned);
+  return hasChangedCluster ? observeAgain(request, published.channel, prepareAndApply) : prepareAndApply(planned);
+}
+
+/** Goes on after step 2, with the prepared plan: a fallback to snapshots can bring other webhooks. */
+async function applyPrepared(
+  fleet: Fleet,
+  prepared: Preparation,
+  actions: readonly string[],
+): Promise<Outcome<DeliveryResult>> {
+  const { plan, failure, denied } = prepared;
+  if (failure) return done({ ...(await applyWithoutProbe(fleet, prepared, failure, actions)), denied });
+
+  const freshReserve = await makeDueReserve(fleet, plan);
+  if (!freshReserve) return done(await applyAndProve(fleet, prepared, actions));
+
+  // A new reserve changes the local copy's ConfigMap, which is among the objects of `applyRights`.
+  return renderAgain(plan, { ...plan.input, freshReserve }, async (withReserve) => {
+    await tryToApplyRights(fleet, withReserve);
+    return done(await applyAndProve(fleet, { ...prepared, plan: withReserve }, actions));
+  });
+}
+
+/** Does steps 3 to 5. `actions` are the lines of the plan. */
+async function applyAndProve(fleet: Fleet, prepared: Preparation, actions: readonly string[]): Promise<DeliveryResult> {
+  const { plan } = prepared;
+  const { name } = plan.request;
+  const client = fleet.cluster(plan.connection.context);
   const { connection, served, nativeCopies, changes } = plan;
 
   // Steps 3 and 4. A source that fails but keeps its last state is only a warning.
@@ -58,7 +84,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<DeliveryRe
     awaitServing(fleet, () => probeCluster(client, 'installed'), served),
   );
   const failure = checked.failure?.hasLastState ? undefined : checked.failure;
-  const done = {
+  const applied = {
     plan: checked.failure?.hasLastState ? withOldSources(plan, checked.failure) : plan,
     actions: prepared.isRenewed || checked.isRenewed ? [...actions, RENEW_CREDENTIALS] : actions,
   };
@@ -67,7 +93,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<DeliveryRe
   // proof, only the copies of policies that the cluster no longer gets are pruned, unless this is a rollback.
   await pruneNative(fleet, client, failure ? unneededNative(plan, changes.native.prune) : changes.native.prune);
   await applyRefusedRights(fleet, plan);
-  if (failure) return { ...done, failure: await describeFailure(fleet, plan, checked.cluster, failure) };
+  if (failure) return { ...applied, failure: await describeFailure(fleet, plan, checked.cluster, failure) };
 
   const cluster = await updateRecord(fleet, name, checked.cluster, {
     native: nativeReferences(plan),
@@ -80,8 +106,8 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<DeliveryRe
   // The old token of a joined cluster ends with its old key, in `render`.
   const endsRotation = connection.isRotating && plan.request.credentials.kind === 'derived';
   if (endsRotation && !(await endRotation(fleet, name, cluster, await installedIn(client, name))))
-    return { ...done, failure: 'another webhook configuration still has the old token, so that stays valid' };
-  return { ...done, enforcing: served.revision };
+    return { ...applied, failure: 'another webhook configuration still has the old token, so that stays valid' };
+  return { ...applied, enforcing: served.revision };
 }
 
 /**
@@ -97,12 +123,9 @@ async function applyWithoutProbe(
 ): Promise<DeliveryResult> {
   const client = fleet.cluster(plan.connection.context);
   const reason = await describeFailure(fleet, plan, cluster, failure);
-  const { isPossible, advice } = outageDelivery(plan);
-  // A second probe, through the present webhooks, tells an outage from a fault of the new ones. It is skipped if its
-  // result would change neither the delivery nor the message.
-  const isOutage = (isPossible || advice !== '') && showsOutage(await probeCluster(client, 'installed'));
+  const { isPossible, advice } = await decideOnOutage(fleet, plan, plan.secrets.token);
 
-  if (isPossible && isOutage) {
+  if (isPossible) {
     const afterApply = await applyObjects(fleet, plan, cluster);
     await pruneNative(fleet, client, unneededNative(plan, plan.changes.native.prune));
     await updateRecord(fleet, plan.request.name, afterApply, { applied: plan.served.routing });
@@ -113,7 +136,7 @@ async function applyWithoutProbe(
   const loosened = await loosen(fleet, plan, failure);
   const rangesNote = await restoreRanges(fleet, plan, cluster);
   const outcome = loosened.length > 0 ? 'only what needs no probe was done' : 'its webhooks were left as they are';
-  return { plan, actions: loosened, failure: `${reason}${rangesNote}; ${outcome}${isOutage ? advice : ''}` };
+  return { plan, actions: loosened, failure: `${reason}${rangesNote}; ${outcome}${advice}` };
 }
 
 async function describeFailure(fleet: Fleet, plan: Plan, cluster: Cluster, failure: ProbeFailure): Promise<string> {
@@ -124,7 +147,12 @@ async function describeFailure(fleet: Fleet, plan: Plan, cluster: Cluster, failu
 }
 
 /** Does steps 1 and 2. It skips both for a cluster that already has everything, which needs only the last probe. */
-async function prepare(fleet: Fleet, plan: Plan, hasChanges: boolean): Promise<Preparation> {
+async function prepare(
+  fleet: Fleet,
+  plan: Plan,
+  hasChanges: boolean,
+  next: (prepared: Preparation) => Promise<Outcome<DeliveryResult>>,
+): Promise<Outcome<DeliveryResult>> {
   const {
     request: { name },
     before,
@@ -141,11 +169,11 @@ async function prepare(fleet: Fleet, plan: Plan, hasChanges: boolean): Promise<P
   if (isSettled) {
     // The function does not read routings, so the last probe would not show that the store has lost one.
     await fleet.archive.restoreRoutings((document.routings ?? []).map(({ routing }) => routing));
-    return { plan, cluster: before, failure: undefined };
+    return next({ plan, cluster: before, failure: undefined });
   }
 
   const needsPreflight = changes.webhooks.apply.length > 0 || hasNewRanges(plan);
-  return prepareFunction(fleet, plan, needsPreflight ? preflight : async () => undefined);
+  return prepareFunction(fleet, plan, PROVIDER, needsPreflight ? preflight : async () => undefined, next);
 }
 
 async function needsNewSnapshot(fleet: Fleet, name: string, cluster: Cluster): Promise<boolean> {

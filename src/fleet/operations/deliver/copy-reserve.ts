@@ -6,20 +6,20 @@ import type { Reserve } from '#runtime/store/reserve.ts';
 import { iso } from '../documents/channels.ts';
 import { existingCluster } from '../documents/clusters.ts';
 import type { Fleet } from '../fleet.ts';
-import { type Plan, renderAgain } from '../plan/plan.ts';
-import { MAX_RESERVE_BYTES, stampOf } from '../pods/copy-reserve.ts';
+import type { Plan } from '../plan/plan.ts';
+import { type CopyReserve, MAX_RESERVE_BYTES, stampOf } from '../pods/copy-reserve.ts';
 
 /** The channel and the bundles that the clusters of one sync share, in base64 by their keys. */
 const sharedObjects = new WeakMap<Channel, Map<string, string>>();
 
 /**
- * Makes a new reserve for the cluster's local copy if one is due, and renders the plan again with it. Otherwise it
- * returns the same plan. Call it once the store has the cluster's document. Rejects with `StoreError`.
+ * Makes a new reserve for the cluster's local copy if one is due. The plan must then be rendered again with it. Call it
+ * once the store has the cluster's document. Rejects with `StoreError`.
  */
-export async function withFreshReserve({ store, now }: Fleet, plan: Plan): Promise<Plan> {
+export async function makeDueReserve({ store, now }: Fleet, plan: Plan): Promise<CopyReserve | undefined> {
   const { request, published, served } = plan;
   const source = plan.reserve?.dueFor;
-  if (source === undefined) return plan;
+  if (source === undefined) return undefined;
 
   // All clusters of a channel share its document and bundles, so those are read once.
   const shared = sharedObjects.get(published.channel) ?? new Map<string, string>();
@@ -59,5 +59,5 @@ export async function withFreshReserve({ store, now }: Fleet, plan: Plan): Promi
   // A reserve that is too large becomes empty, and `render` warns of that. The older one must not stay in its place: it
   // would bring back policies that were replaced.
   const text = fits(objects) ? format(objects) : '';
-  return renderAgain(plan, { freshReserve: { text, stamp: stampOf(source, text) } });
+  return { text, stamp: stampOf(source, text) };
 }

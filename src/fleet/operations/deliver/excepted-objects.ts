@@ -5,19 +5,19 @@ import type { Fleet } from '../fleet.ts';
 import { addEarlyExceptions } from '../installation/early-exceptions.ts';
 import { configurationAsJson, isMutatingConfiguration, withEntries } from '../objects/installed.ts';
 import { withResourceVersion } from '../objects/objects.ts';
-import { type Plan, planCluster } from '../plan/plan.ts';
+import type { Plan } from '../plan/plan.ts';
 import { unneededNative } from './loosen.ts';
 import { applyNativeAndWait, pruneNative } from './native-order.ts';
 
 /**
  * Gives the installed webhooks and native copies the exceptions for postern's objects, so that the delivery can apply
- * those first. Returns a new plan, because the cluster has changed. With snapshots it does nothing: a sync sends the
+ * those first. Returns whether it has changed the cluster. With snapshots it does nothing: a sync sends the
  * first one with its own rights, and applies the roles last. Throws `InputError`.
  */
-export async function applyEarlyExceptions(fleet: Fleet, plan: Plan): Promise<Plan> {
-  const { request, connection, facts, changes, published } = plan;
+export async function applyEarlyExceptions(fleet: Fleet, plan: Plan): Promise<boolean> {
+  const { connection, facts, changes } = plan;
   const { excepted = [], installed, routing, objects } = plan.present;
-  if (facts.source !== 'live' || excepted.length === 0 || routing?.lacks === 'conditions') return plan;
+  if (facts.source !== 'live' || excepted.length === 0 || routing?.lacks === 'conditions') return false;
 
   const client = fleet.cluster(connection.context);
   const validating = (installed?.configurations ?? []).filter(
@@ -35,6 +35,5 @@ export async function applyEarlyExceptions(fleet: Fleet, plan: Plan): Promise<Pl
   );
   await pruneNative(fleet, client, unneededNative(plan, changes.native.prune));
   await applyNativeAndWait(fleet, client, updatedCopies);
-
-  return planCluster(fleet, request, published.channel);
+  return true;
 }

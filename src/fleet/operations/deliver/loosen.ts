@@ -5,17 +5,10 @@
 
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import { viewOf } from '#engine/policy';
-import { type CredentialsMode, hasAccess } from '#fleet/project';
-import type { Cluster } from '#runtime/bundle';
-import { holdsScope } from '#runtime/facts';
-import type { FleetRouting } from '../bundles/routings.ts';
-import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
-import { tokenPlaceholder } from '../gitops/folder.ts';
 import { generatedIn } from '../objects/hand-written.ts';
-import type { Installed } from '../objects/installed.ts';
 import { actionsOf } from '../objects/objects.ts';
-import { failingOpen, isSuspended } from '../objects/suspend.ts';
+import { failingOpen } from '../objects/suspend.ts';
 import type { ProbeCause } from '../observe/probe.ts';
 import type { Plan } from '../plan/plan.ts';
 import { applyNative, pruneNative } from './native-order.ts';
@@ -58,65 +51,3 @@ export function unneededNative({ published }: Plan, prune: readonly ObjectRefere
       !enforcedNames.some((enforced) => name === enforced || name.startsWith(`${enforced}.`)),
   );
 }
-
-/** What a sync can do for a cluster whose probe has failed. */
-export interface OutageDelivery {
-  readonly isPossible: boolean;
-  /** Follows the sentence that says what was done. Empty unless one change holds back the others. */
-  readonly advice: string;
-}
-
-/**
- * Decides whether a plan can be delivered although the function does not answer, and what to advise if not.
- *
- * New webhooks can replace the present ones while the function does not answer if they call the same address with the
- * same token, need no other facts, and refuse no more kinds of request. So an exception, a revert or a fix arrives in
- * an outage too.
- */
-export function outageDelivery(plan: Plan): OutageDelivery {
-  const { before, present } = plan;
-  // A local copy keeps deciding in an outage, but cannot learn of new webhooks.
-  if (!before || !present.installed || !present.routing || plan.callsCopy) return { isPossible: false, advice: '' };
-
-  // New webhooks would end `postern suspend`. Any merge would then do that while the function is still down.
-  if (isSuspended(present.installed))
-    return { isPossible: false, advice: '. It stays suspended until a sync reaches the function' };
-
-  const waiting = changesThatNeedProbe(plan, before, present.installed, present.routing);
-  if (waiting.length === 0) return { isPossible: true, advice: '' };
-  return {
-    isPossible: false,
-    advice: `. To deliver other changes now, first revert what needs a probe: ${waiting.join('; ')}`,
-  };
-}
-
-const NEW_CREDENTIALS: Readonly<Record<CredentialsMode['kind'], string>> = {
-  derived: 'the new token',
-  joined: 'the new `credentials` of the cluster',
-};
-
-/** Describes each change of a plan that must not be delivered before a probe has passed. */
-function changesThatNeedProbe(
-  { request, secrets, changes, served, document, keepsWebhooks }: Plan,
-  before: Cluster,
-  installed: Installed,
-  routing: FleetRouting,
-): readonly string[] {
-  // For an export, `installed` is from the files, which have a placeholder for the token.
-  const token = hasAccess(request.delivery) ? secrets.token : tokenPlaceholder(request.credentials);
-  const isSameToken =
-    installed.tokens.every((inUse) => inUse === token) && before.tokens.includes(document.tokens.at(-1) ?? '');
-
-  const newestPins = (document.routings ?? []).filter((pin) => pin.routing === served.routing);
-  // With Secrets, as in `routing.facts`.
-  const needed = providedScope(newestPins, true);
-
-  return [
-    ...(isSameToken ? [] : [NEW_CREDENTIALS[request.credentials.kind]]),
-    ...(keepsWebhooks || holdsScope(routing.facts, needed) ? [] : ['the policies that need new facts']),
-    ...changes.settings.filter(({ needsProbe }) => needsProbe).map(({ text }) => text),
-  ];
-}
-
-/** Follows the reason why the probe failed. */
-export const DELIVERED_IN_OUTAGE = 'its address and token are unchanged, so the changes were delivered without a probe';

@@ -11,66 +11,100 @@ import { exportedPath, type FileChange, fileChanges, keptWebhooks } from '../dif
 import { connectionOf, senderKeyOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { listChangedObjects } from '../gitops/changed-objects.ts';
-import { type Exported, formatExportedYaml, NATIVE, secretsPath, WEBHOOKS } from '../gitops/folder.ts';
+import {
+  type Exported,
+  formatExportedYaml,
+  NATIVE,
+  secretsPath,
+  tokenPlaceholder,
+  WEBHOOKS,
+} from '../gitops/folder.ts';
 import { digestOfCopies } from '../installation/native-copies.ts';
 import { canMatchWrite, type ObjectWrite } from '../installation/own-denials.ts';
 import { indexObjects } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, tokenSecretIn } from '../objects/token-secret.ts';
-import { showsOutage } from '../observe/probe.ts';
-import { holdBackObjects, type Plan, renderAgain } from '../plan/plan.ts';
+import { holdBackObjects } from '../plan/in-folder.ts';
+import type { Plan } from '../plan/plan.ts';
 import type { Preconditions } from '../render/input.ts';
 import { tokenDigest } from '../tokens.ts';
 import { without } from '../without.ts';
-import { withFreshReserve } from './copy-reserve.ts';
-import { DELIVERED_IN_OUTAGE, outageDelivery, unneededNative } from './loosen.ts';
-import { type DeliveryResult, prepareFunction, probeFromHere } from './prepare.ts';
+import { makeDueReserve } from './copy-reserve.ts';
+import { type DeliveryResult, done, type Outcome, renderAgain } from './delivery.ts';
+import { DELIVERED_IN_OUTAGE, decideOnOutage } from './in-outage.ts';
+import { unneededNative } from './loosen.ts';
+import { type Preparation, prepareFunction, verifyFromHere } from './prepare.ts';
+import { IN_STORE_ONLY } from './provide-facts.ts';
 import { saveCluster, updateRecord } from './record.ts';
 
 /**
  * Prepares the function for a plan, and writes the cluster's files. If the probe fails, it writes only what is safe
- * without one. `exported` is what the plan found in the folder. Throws `InputError`.
+ * without one. Throws `InputError`.
  */
-export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported): Promise<DeliveryResult> {
-  const { plan, cluster, failure } = await prepareFunction(fleet, planned);
+export function writePlan(fleet: Fleet, planned: Plan): Promise<Outcome<DeliveryResult>> {
+  // INVARIANT: `observeExport` has read the folder
+  const exported = planned.present.exported as Exported;
+  const write = (prepared: Preparation) => writePrepared(fleet, prepared, exported);
+  return prepareFunction(fleet, planned, IN_STORE_ONLY, verifyFromHere, write);
+}
+
+async function writePrepared(
+  fleet: Fleet,
+  { plan, cluster, failure }: Preparation,
+  exported: Exported,
+): Promise<Outcome<DeliveryResult>> {
   // Write everything if the probe has passed, or if it lacks only facts and the plan's files already allow for that.
-  if (!failure || (failure.isAboutFacts && plan.lacksFacts))
-    return writeAll(fleet, await withFreshReserve(fleet, plan), cluster);
+  if (!failure || (failure.isAboutFacts && plan.lacksFacts)) return writeWithReserve(fleet, plan, cluster);
 
   // The function cannot use the facts: render again for that state.
   if (failure.isAboutFacts) {
-    const waitingPlan = renderAgain(plan, { given: { ...plan.input.given, facts: staleFacts(plan) } });
-    const written = await writeAll(fleet, await withFreshReserve(fleet, waitingPlan), cluster);
     // Webhooks that were never written just wait for their facts. Those that were written had facts before, so for them
     // it is a failure.
-    return plan.connection.record.unwritten === undefined ? { ...written, failure: failure.reason } : written;
+    const outcome = plan.connection.record.unwritten === undefined ? { failure: failure.reason } : {};
+    const input = { ...plan.input, given: { ...plan.input.given, facts: staleFacts(plan) } };
+    return renderAgain(plan, input, (waiting) => writeWithReserve(fleet, waiting, cluster, outcome));
   }
 
   // The probe has failed. In an outage, changes that are safe are written all the same.
-  const [exportedRouting = ''] = plan.present.installed?.routings ?? [];
-  const { isPossible, advice } = outageDelivery(plan);
-  const isOutage = (isPossible || advice !== '') && showsOutage(await probeFromHere(fleet, plan, exportedRouting));
-  if (isPossible && isOutage) {
-    const kept = stillNeededNative(plan, exported);
-    const safePlan = holdBackObjects(
-      plan,
-      listWritesRefusedInOutage(plan, exported),
-      "the function, which must admit postern's changed objects",
-    );
-    const files = fileChanges(safePlan, { ...plan.present, exported }, kept);
-    // The recorded digest includes the kept copies, so that they show as out of date until a sync removes them.
-    const nativeDigest = digestOfCopies([...plan.nativeCopies.objects, ...kept]);
-    const written = await writeAll(fleet, { ...safePlan, changes: { ...plan.changes, files } }, cluster, nativeDigest);
-    return { ...written, failure: `${failure.reason}; ${DELIVERED_IN_OUTAGE}`, delivered: true };
+  const { isPossible, advice } = await decideOnOutage(fleet, plan, tokenPlaceholder(plan.request.credentials));
+  if (isPossible) {
+    const waitsFor = "the function, which must admit postern's changed objects";
+    const input = holdBackObjects(plan.input, listWritesRefusedInOutage(plan, exported), waitsFor);
+    return renderAgain(plan, input, async (safePlan) => {
+      const written = await writeInOutage(fleet, safePlan, cluster, exported);
+      return done({ ...written, failure: `${failure.reason}; ${DELIVERED_IN_OUTAGE}`, delivered: true });
+    });
   }
 
   // Otherwise write only what needs no probe.
   const files = looseningFiles(plan, exported);
   await writeFiles(fleet, plan, files);
-  return {
+  return done({
     plan,
     actions: changeLines(plan.request, { ...plan.changes, settings: [], files }),
-    failure: `${failure.reason}; ${files.length > 0 ? 'only what needs no probe' : 'no file'} was written${isOutage ? advice : ''}`,
-  };
+    failure: `${failure.reason}; ${files.length > 0 ? 'only what needs no probe' : 'no file'} was written${advice}`,
+  });
+}
+
+/** Writes all files, with a new reserve for the local copy if one is due. The result also has `outcome`. */
+async function writeWithReserve(
+  fleet: Fleet,
+  plan: Plan,
+  cluster: Cluster,
+  outcome: Pick<DeliveryResult, 'failure'> = {},
+): Promise<Outcome<DeliveryResult>> {
+  const write = async (final: Plan) => done({ ...(await writeAll(fleet, final, cluster)), ...outcome });
+
+  const freshReserve = await makeDueReserve(fleet, plan);
+  return freshReserve ? renderAgain(plan, { ...plan.input, freshReserve }, write) : write(plan);
+}
+
+/** Writes all files, but keeps the native copies that the function cannot take over yet. */
+function writeInOutage(fleet: Fleet, plan: Plan, cluster: Cluster, exported: Exported): Promise<DeliveryResult> {
+  const kept = stillNeededNative(plan, exported);
+  const files = fileChanges(plan, { ...plan.present, exported }, kept);
+  // The recorded digest includes the kept copies, so that they show as out of date until a sync removes them.
+  const nativeDigest = digestOfCopies([...plan.nativeCopies.objects, ...kept]);
+  return writeAll(fleet, { ...plan, changes: { ...plan.changes, files } }, cluster, nativeDigest);
 }
 
 /**

@@ -30,9 +30,7 @@ export interface PresentState {
   readonly natives?: readonly ObjectReference[];
   /** Whether `objects` has Secrets too. False in a dry run, whose account may not read any. */
   readonly hasSecrets?: boolean;
-  /**
-   * The files in the cluster's folder. Set only for an export: a sync writes files if it is set, and otherwise applies.
-   */
+  /** The files in the cluster's folder. Set only for an export. */
   readonly exported?: Exported | undefined;
 }
 

@@ -18,7 +18,7 @@ import { policyScopesOf } from '../bundles/narrow-scope.ts';
 
 /**
  * Whether one of the `wanted` policies reads more of a source than its last state has kept. This is asked both in
- * planning (render/stages.ts) and, with the snapshot read anew, in delivering (deliver/prepare.ts).
+ * planning (render/stages.ts) and, with the snapshot read anew, in delivering (deliver/provide-facts.ts).
  */
 export function exceedsLastState(
   sources: readonly SourceState[],

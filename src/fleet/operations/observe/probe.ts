@@ -73,11 +73,6 @@ export async function probeCluster(client: ClusterClient, kind: ProbeKind, quest
   return { kind: 'unknown', reason: causeInKubectl(text) || 'kubectl gave no answer to the probe' };
 }
 
-/** Whether a probe through the present webhooks shows an outage. A function that does not know the token is not down. */
-export function showsOutage(probed: ProbeResult): boolean {
-  return probed.kind === 'failed' && probed.code !== 'not-found';
-}
-
 /** Has the function that answers a cluster try its registries. The list is empty if no function answers. */
 export async function probeRegistries(client: ClusterClient): Promise<readonly RegistryReport[]> {
   return parseRegistryReports((await client.dryRun(probeObject('installed', PROBE_REGISTRIES))).text);

@@ -28,19 +28,19 @@ export type ClusterKnowledge = Pick<RenderInput, 'observed' | 'given' | 'present
  * Observes a cluster through kubectl. Such a command provides the facts, probes, and applies the objects in one run, so
  * all preconditions count as met.
  *
- * Throws `InputError` if the context leads to another cluster than before, unless the user has named it just now, or if
- * the webhooks belong to another project, unless the request takes them over.
+ * Throws `InputError` if the context leads to another cluster than before, unless the user has named it just now. With
+ * `checksOwner`, it also throws if the webhooks belong to another project, unless the request takes them over.
  */
 export async function observeWithAccess(
   fleet: Fleet,
-  { name, settings, takesOver, delivery, credentials }: ClusterRequest,
+  { name, settings, takesOver, isNewContext, credentials }: ClusterRequest,
   before: Cluster | undefined,
-  isNewContext = false,
+  { checksOwner }: { readonly checksOwner: boolean },
 ): Promise<ClusterKnowledge & { readonly isTakenOver: boolean }> {
   const context = settings.context ?? name;
   const client = fleet.cluster(context);
   const direct = await observe(client, name);
-  const owner = delivery.kind === 'by-hand' ? undefined : await otherOwnerOf(fleet, client, name, direct.installed);
+  const owner = checksOwner ? await otherOwnerOf(fleet, client, name, direct.installed) : undefined;
   // What another project calls the cluster says nothing about the context.
   const observed =
     owner === undefined ? direct : { ...direct, installed: { ...direct.installed, otherName: undefined } };

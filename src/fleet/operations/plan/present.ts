@@ -1,9 +1,6 @@
 /**
  * Reads the present state of a cluster that postern has access to, and checks the rights of the account there. It
  * changes nothing.
- *
- * plan.ts calls `readPresentObjects`, whose result it compares with the wanted state (../diff), and then
- * `requireSwitchRights`.
  */
 
 import { type ClusterClient, type ClusterReader, hasCode, type ObjectReference } from '#cluster-client';
@@ -17,31 +14,34 @@ import { joinReferences, type ObjectChanges, readExistingObjects } from '../obje
 import type { WantedState } from '../render/wanted.ts';
 import { routingOf } from './observation.ts';
 
+export interface ReadOptions {
+  /** Whether the command applies the webhooks and the native copies, and so compares them too. */
+  readonly withAdmission: boolean;
+}
+
 /**
  * Reads the cluster's present version of each object that postern wants or owns. *Wanted* objects are those that this
  * run has rendered. *Owned* ones are those that an earlier run may have installed: they are read so that the diff can
  * prune them.
  *
  * `document` is the cluster's stored document, which is only passed on. A dry run reads no Secret, because its account
- * may lack the right. `connect` reads only what it applies itself. Throws `InputError`.
+ * may lack the right. Throws `InputError`.
  */
 export async function readPresentObjects(
   fleet: Fleet,
   target: ClusterTarget,
   document: Cluster | undefined,
-  isDryRun: boolean,
+  { withAdmission }: ReadOptions,
 ): Promise<PresentState> {
   const { request, observed, connection, facts, nativeCopies } = target;
   const client = fleet.cluster(connection.context);
 
-  // With `connect`, the user applies the webhooks, and there are no native copies to compare.
-  const isByHand = request.delivery.kind === 'by-hand';
-  const natives = isByHand ? [] : await nativesIfListed(client);
-  const wantedAdmission = isByHand ? [] : [...wantedWebhooks(target), ...nativeCopies.objects];
-  const ownedAdmission = isByHand ? [] : joinReferences(ownedWebhooks(target), connection.record.native, natives);
+  const natives = withAdmission ? await nativesIfListed(client) : [];
+  const wantedAdmission = withAdmission ? [...wantedWebhooks(target), ...nativeCopies.objects] : [];
+  const ownedAdmission = withAdmission ? joinReferences(ownedWebhooks(target), connection.record.native, natives) : [];
 
   // `record.rights` lists all that postern has installed besides webhooks and native copies, and not only roles.
-  const mayRead = (object: JsonObject | ObjectReference): boolean => !isDryRun || isPublic(object);
+  const mayRead = (object: JsonObject | ObjectReference): boolean => !request.isDryRun || isPublic(object);
   const wanted = [...facts.secrets, ...facts.objects, ...wantedAdmission].filter(mayRead);
   const owned = joinReferences(connection.record.rights, ownedAdmission).filter(mayRead);
 
@@ -51,7 +51,7 @@ export async function readPresentObjects(
     routing: await routingOf(fleet, observed.installed),
     objects: await readExistingObjects(client, wanted, owned),
     natives,
-    hasSecrets: !isDryRun,
+    hasSecrets: !request.isDryRun,
   };
 }
 

@@ -35,7 +35,6 @@ export async function secretsFor(
   request: ClusterRequest,
   last: RestorableFields | undefined,
   observed: Observation,
-  isDryRun: boolean,
 ): Promise<Secrets> {
   const { name, delivery, credentials } = request;
   // A sender's report has only the digests of tokens.
@@ -48,7 +47,7 @@ export async function secretsFor(
       return { ...chosen, probeToken, ...(await senderKeyFor(fleet, request, last, chosen.salt)) };
     }
     case 'joined': {
-      const token = await findJoinedToken(fleet, request, credentials.newest, inUse, isDryRun);
+      const token = await findJoinedToken(fleet, request, credentials.newest, inUse);
       const chosen = await withCallerToken(fleet, name, last, token);
       const probeToken = await derivedProbeToken(fleet.signer, name, chosen.salt);
       return { ...chosen, probeToken, senderKey: credentials.newest.key };
@@ -62,10 +61,9 @@ export async function secretsFor(
  */
 async function findJoinedToken(
   fleet: Fleet,
-  { name, settings }: ClusterRequest,
+  { name, settings, isDryRun }: ClusterRequest,
   credential: ClusterCredential,
   inUse: readonly string[] | undefined,
-  isDryRun: boolean,
 ): Promise<string> {
   const isDeclared = (token: string): boolean => tokenDigest(token) === credential.token;
   const installed = inUse?.find(isDeclared);

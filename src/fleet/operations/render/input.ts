@@ -51,6 +51,10 @@ export function wantedSettings({ project, request, defaults }: RenderInput): Web
 export interface ClusterRequest extends ClusterMode {
   readonly name: string;
   readonly settings: DeclaredCluster;
+  /** Only the plan is wanted. Its account may lack the right to read Secrets. */
+  readonly isDryRun?: boolean;
+  /** The user has named the context just now, so it may be another cluster than before. */
+  readonly isNewContext?: boolean;
   /** Makes a new token. */
   readonly rotates?: boolean;
   /** The command is one for incidents, so it gives the cluster no new default (documents/defaults.ts). */

@@ -4,7 +4,9 @@ import { InputError } from '#engine/diagnostics';
 import { credentialsModeOf, type DeclaredCluster, isLeaked, modeOf } from '#fleet/project';
 import { type Cluster, channelKey, clusterKey, readChannel } from '#runtime/bundle';
 import { type LoadedView, unlessLost } from '../bundles/archive.ts';
-import { type Preparation, prepareFunction } from '../deliver/prepare.ts';
+import { byHand } from '../deliver/by-hand.ts';
+import { deliverPlan, planCluster } from '../deliver/converge.ts';
+import type { Preparation } from '../deliver/prepare.ts';
 import { endRotation, keepNewestToken } from '../deliver/record.ts';
 import { existingChannel } from '../documents/channels.ts';
 import { existingCluster, readCluster } from '../documents/clusters.ts';
@@ -13,7 +15,6 @@ import type { Fleet } from '../fleet.ts';
 import { connectCommand, deliverFix } from '../hints.ts';
 import { handWrittenIn } from '../objects/hand-written.ts';
 import { installedIn } from '../objects/installed.ts';
-import { planCluster } from '../plan/plan.ts';
 import { checkChannelKey, checkKey, throughGate } from '../publish/gate.ts';
 import { guardStops } from '../publish/guards.ts';
 import { channelMembers } from '../publish/members.ts';
@@ -78,10 +79,11 @@ async function connect(
   if (before?.channel !== channelName) await checkChannelKey(fleet, 'connect', name, channelName);
 
   const mode = modeOf(fleet.project, settings, { kind: 'by-hand', withoutCluster });
-  const plan = await planCluster(fleet, { name, settings, ...mode, ...options }, channel, { isNewContext });
+  const delivery = byHand(withoutCluster);
+  const plan = await planCluster(fleet, delivery, { name, settings, ...mode, ...options, isNewContext }, channel);
   printWarnings(fleet, await guardNewView(name, formerView, plan.published.wanted));
 
-  const connected = await prepareFunction(fleet, plan);
+  const connected = await deliverPlan(fleet, delivery, plan, channel);
   // If another command has taken the lease meanwhile, these webhooks may be out of date already.
   await fleet.requireLease();
   return connected;

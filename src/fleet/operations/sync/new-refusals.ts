@@ -8,7 +8,7 @@ import { someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
 import { viewOf } from '#engine/policy';
 import { groupBy } from '#engine/values';
-import { type DeclaredCluster, hasAccess, type SyncDelivery, webhookSettingsOf } from '#fleet/project';
+import { type DeclaredCluster, hasAccess, modeOf, type SyncDelivery, webhookSettingsOf } from '#fleet/project';
 import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
 import { connectionOf, namespacesWithoutPolicies } from '../documents/connection.ts';
@@ -16,8 +16,9 @@ import { defaultsForSync } from '../documents/defaults.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { WEBHOOKS } from '../gitops/folder.ts';
 import { installedIn } from '../objects/installed.ts';
-import { functionOutage } from '../observe/function-outage.ts';
-import { probeCluster, showsOutage } from '../observe/probe.ts';
+import { probeCluster } from '../observe/probe.ts';
+import { isInOutage } from '../plan/outage.ts';
+import { secretsFor } from '../plan/secrets.ts';
 import { failureError } from '../publish/failing-policies.ts';
 import { guardStops } from '../publish/guards.ts';
 import { presentPins } from '../rollout/pins.ts';
@@ -142,18 +143,18 @@ async function findRefusals(fleet: Fleet, job: SyncJob, change: ClusterChange): 
 async function staysOpen(fleet: Fleet, delivery: SyncDelivery, change: ClusterChange): Promise<boolean> {
   const { name, cluster, settings } = change;
   const closesByDefault = cluster && !connectionOf(name, cluster).failClosed && settings?.failClosed === undefined;
-  if (closesByDefault && (await isFunctionDown(fleet, delivery, change))) return true;
+  if (closesByDefault && (await isFunctionDown(fleet, delivery, change, cluster))) return true;
   return lacksProof(fleet, delivery, change);
 }
 
 async function isFunctionDown(
   fleet: Fleet,
   delivery: SyncDelivery,
-  { name, settings }: ClusterChange,
+  { name, settings = {} }: ClusterChange,
+  cluster: Cluster,
 ): Promise<boolean> {
-  if (hasAccess(delivery))
-    return showsOutage(await probeCluster(fleet.cluster(settings?.context ?? name), 'installed'));
-  return settings?.service === undefined && (await functionOutage(fleet)) !== undefined;
+  const request = { name, settings, ...modeOf(fleet.project, settings, delivery) };
+  return isInOutage(fleet, cluster, { request, secrets: await secretsFor(fleet, request, cluster, {}) });
 }
 
 /**

@@ -74,7 +74,7 @@ export function isIncident({ keepsChannels = false, rotates = false }: SyncJob):
 export interface PlannedChannels {
   readonly plans: readonly ChannelPlan[];
   /** The channels by name, as they will be after the moves. */
-  readonly channels: Map<string, Channel>;
+  readonly channels: ReadonlyMap<string, Channel>;
   /** What each selected cluster gains, by its name. */
   readonly gains: ReadonlyMap<string, Gains>;
   /** Each cluster's views before and after. For a shadow, the view after is what the shadow would enforce. */

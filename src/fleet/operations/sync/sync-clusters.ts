@@ -1,13 +1,14 @@
-/** The two steps of a sync for each cluster: the plan, and its delivery. */
+/** Runs the loop of deliver/converge.ts for many clusters, and makes each one's row of the report. */
 
 import pMap from 'p-map';
 import { DeniedWritesError, hasCode } from '#cluster-client';
 import { type Diagnostic, InputError } from '#engine/diagnostics';
-import { hasAccess } from '#fleet/project';
+import type { SyncDelivery } from '#fleet/project';
 import { BundleError, type Channel, StoreError } from '#runtime/bundle';
-import { applyPlan } from '../deliver/apply.ts';
-import type { DeliveryResult } from '../deliver/prepare.ts';
-import { writePlan } from '../deliver/write-files.ts';
+import { deliverPlan, planCluster } from '../deliver/converge.ts';
+import type { Delivery, DeliveryResult } from '../deliver/delivery.ts';
+import { TO_CLUSTER } from '../deliver/to-cluster.ts';
+import { toFolder } from '../deliver/to-folder.ts';
 import { changeLines } from '../diff/diff.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { rolesCommand } from '../hints.ts';
@@ -15,7 +16,7 @@ import { adviseOnDenials } from '../installation/denied-writes.ts';
 import { type ClusterOutage, outageIn } from '../installation/outage.ts';
 import { OWN_OBJECT_DENIED } from '../installation/own-exceptions.ts';
 import { getWantedPolicies } from '../plan/denied-objects.ts';
-import { afterMove, type Plan, planCluster } from '../plan/plan.ts';
+import type { Plan } from '../plan/plan.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import { waitingText } from '../render/stages.ts';
 import { newerVersionWarnings } from '../rollout/time-warnings.ts';
@@ -41,108 +42,118 @@ export interface ClusterResult {
   readonly delivered?: true;
 }
 
+/** One cluster of a sync. */
+export interface ClusterJob {
+  readonly request: ClusterRequest;
+  readonly delivery: Delivery<DeliveryResult>;
+  /** The channel that it should follow. */
+  readonly channel: Channel;
+  /** Its plan, if that was made before the channel was written. */
+  readonly planned?: Plan | PlanFailure | undefined;
+}
+
 /** A cluster that has no plan. */
-export interface PlanFailure extends ClusterResult {
+interface PlanFailure extends ClusterResult {
   /** The account of this machine lacks a right in the cluster. */
   readonly lacksRight: boolean;
 }
 
 const ROLES_FIX = `apply the output of ${rolesCommand('sync')} again, or for a dry run that of \`--roles plan\``;
 
-/** Gives the plan for one cluster. It rejects only for a bug. */
-export type LazyPlan = () => Promise<Plan | PlanFailure>;
-
-interface LazyPlans {
-  /** One for each request. */
-  readonly all: readonly LazyPlan[];
-  /** The plans for the clusters in which this account lacks a right. Only `checksRights` finds them. */
-  readonly refused: readonly LazyPlan[];
+/** Returns the implementation of a sync's way of delivery. */
+export function chooseDelivery(delivery: SyncDelivery): Delivery<DeliveryResult> {
+  return delivery.kind === 'export' ? toFolder(delivery.folder) : TO_CLUSTER;
 }
 
 /**
- * Returns a function for each cluster that yields its plan. With `checksRights`, all clusters are planned now, and each
- * change is tried as a dry run. Otherwise a cluster is planned when its turn comes, so that only a few plans are in
- * memory: each holds its old and its new webhooks.
+ * Plans all clusters before anything is written, and tries each change as a dry run. `refused` has the rows of the
+ * clusters in which this account lacks a right.
  */
-export async function planClusters(
+export async function planAhead(
   fleet: Fleet,
-  requests: readonly ClusterRequest[],
-  channelOf: (request: ClusterRequest) => Channel,
-  { isDryRun, checksRights }: Readonly<Record<'isDryRun' | 'checksRights', boolean>>,
-): Promise<LazyPlans> {
-  const namesByUid = new Map<string, string>();
-
-  const planAndCheck = async (request: ClusterRequest): Promise<Plan> => {
-    fleet.progress(`planning ${request.name}, cluster ${requests.indexOf(request) + 1} of ${requests.length}`);
-    const plan = await planCluster(fleet, request, channelOf(request), { isDryRun });
-    const { observed, connection, changes } = plan;
-    if (!hasAccess(request.delivery)) return plan;
-
-    const uid = observed.uid || request.name;
-    if (namesByUid.has(uid))
-      throw new InputError(`its context points to the same cluster as that of \`${namesByUid.get(uid)}\``);
-    namesByUid.set(uid, request.name);
-
-    const objects = [changes.rights, changes.webhooks, changes.native].flatMap(({ apply }) => apply);
-    if (checksRights) await fleet.cluster(connection.context).checkRights(objects);
+  jobs: readonly ClusterJob[],
+): Promise<{ readonly jobs: readonly ClusterJob[]; readonly refused: readonly ClusterResult[] }> {
+  const planJob = createPlanner(fleet, jobs);
+  const planAndTry = async (job: ClusterJob): Promise<Plan> => {
+    const plan = await planJob(job);
+    const { rights, webhooks, native } = plan.changes;
+    await fleet.cluster(plan.connection.context).checkRights([rights, webhooks, native].flatMap(({ apply }) => apply));
     return plan;
   };
 
-  const planOrFailure = (request: ClusterRequest): Promise<Plan | PlanFailure> =>
-    planAndCheck(request).catch((error: unknown) => ({
-      ...failureResult(request.name, error),
-      lacksRight: hasCode(error, 'forbidden'),
-    }));
-  if (!checksRights) return { all: requests.map((request) => () => planOrFailure(request)), refused: [] };
-
-  const plans = await pMap(requests, planOrFailure, IN_PARALLEL);
-  const refused = plans.filter((plan) => isPlanFailure(plan) && plan.lacksRight);
-  return { all: plans.map(asLazyPlan), refused: refused.map(asLazyPlan) };
+  const plans = await pMap(
+    jobs,
+    (job) => planAndTry(job).catch((error: unknown) => planFailure(job, error)),
+    IN_PARALLEL,
+  );
+  return {
+    jobs: jobs.map((job, index) => ({ ...job, planned: plans[index] })),
+    refused: plans.flatMap((plan) => (isPlanFailure(plan) && plan.lacksRight ? [without(plan, 'lacksRight')] : [])),
+  };
 }
 
-function asLazyPlan(plan: Plan | PlanFailure): LazyPlan {
-  return async () => plan;
+/**
+ * Brings each cluster to its channel, or in a dry run only describes its plan. A cluster that fails does not stop the
+ * others. One without a plan is planned when its turn comes, so that only a few plans are in memory: each holds its old
+ * and its new webhooks.
+ */
+export function syncClusters(fleet: Fleet, jobs: readonly ClusterJob[]): Promise<readonly ClusterResult[]> {
+  const planJob = createPlanner(fleet, jobs);
+
+  let finished = 0;
+  const syncCluster = async (job: ClusterJob): Promise<ClusterResult> => {
+    const plan = job.planned ?? (await planJob(job).catch((error: unknown) => planFailure(job, error)));
+    if (isPlanFailure(plan)) return without(plan, 'lacksRight');
+
+    fleet.progress(`${finished} of ${jobs.length} clusters; now ${job.request.name}`);
+    const result = await deliverCluster(fleet, job, plan);
+    finished += 1;
+    return result;
+  };
+  return pMap(jobs, syncCluster, IN_PARALLEL);
+}
+
+async function deliverCluster(
+  fleet: Fleet,
+  { request, delivery, channel }: ClusterJob,
+  plan: Plan,
+): Promise<ClusterResult> {
+  try {
+    const delivered = request.isDryRun
+      ? { plan, actions: changeLines(request, plan.changes) }
+      : await deliverPlan(fleet, delivery, plan, channel);
+    return await clusterResult(fleet, delivered);
+  } catch (error) {
+    const result = failureResult(request.name, error);
+    return hasCode(error, 'denied') ? { ...result, diagnostics: await listDiagnostics(plan, error) } : result;
+  }
+}
+
+/** Returns a function that plans one of the `jobs`. It throws `InputError` if two contexts lead to one cluster. */
+function createPlanner(fleet: Fleet, jobs: readonly ClusterJob[]): (job: ClusterJob) => Promise<Plan> {
+  const namesByUid = new Map<string, string>();
+
+  return async (job) => {
+    const { request, delivery, channel } = job;
+    fleet.progress(`planning ${request.name}, cluster ${jobs.indexOf(job) + 1} of ${jobs.length}`);
+    const plan = await planCluster(fleet, delivery, request, channel);
+
+    // A report can come from a copy of the cluster, so only a uid that this command has read counts.
+    const { uid, reported } = plan.observed;
+    if (!uid || reported) return plan;
+    if (namesByUid.has(uid))
+      throw new InputError(`its context points to the same cluster as that of \`${namesByUid.get(uid)}\``);
+    namesByUid.set(uid, request.name);
+    return plan;
+  };
+}
+
+function planFailure({ request }: ClusterJob, error: unknown): PlanFailure {
+  return { ...failureResult(request.name, error), lacksRight: hasCode(error, 'forbidden') };
 }
 
 function isPlanFailure(plan: Plan | PlanFailure): plan is PlanFailure {
   return 'lacksRight' in plan;
-}
-
-/**
- * Applies each plan, or writes its files. `channelOf` gives the channels as they were written. A dry run only describes
- * the plans. A cluster that fails does not stop the others.
- */
-export function deliverClusters(
-  fleet: Fleet,
-  plans: readonly LazyPlan[],
-  channelOf: (request: ClusterRequest) => Channel,
-  isDryRun: boolean,
-): Promise<readonly ClusterResult[]> {
-  const deliver = async (planned: Plan): Promise<DeliveryResult> => {
-    if (isDryRun) return { plan: planned, actions: changeLines(planned.request, planned.changes) };
-    const plan = await afterMove(fleet, planned, channelOf(planned.request));
-    const { exported } = plan.present;
-    return exported ? writePlan(fleet, plan, exported) : applyPlan(fleet, plan);
-  };
-
-  let done = 0;
-  const planAndDeliver = async (getPlan: LazyPlan): Promise<ClusterResult> => {
-    const plan = await getPlan();
-    if (isPlanFailure(plan)) return without(plan, 'lacksRight');
-
-    const { name } = plan.request;
-    fleet.progress(`${done} of ${plans.length} clusters; now ${name}`);
-    const result = await deliver(plan)
-      .then((delivered) => clusterResult(fleet, delivered))
-      .catch(async (error: unknown) => ({
-        ...failureResult(name, error),
-        ...(hasCode(error, 'denied') && { diagnostics: await listDiagnostics(plan, error) }),
-      }));
-    done += 1;
-    return result;
-  };
-
-  return pMap(plans, planAndDeliver, IN_PARALLEL);
 }
 
 /** Builds the row of a cluster in the sync's report. A failure of the delivery replaces one that the plan foresaw. */

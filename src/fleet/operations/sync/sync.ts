@@ -26,7 +26,7 @@ import { type Publication, planPublication } from './plan-publication.ts';
 import { planRemovals, removeFolders } from './remove-folders.ts';
 import { type ClusterSelection, selectClusters } from './select-clusters.ts';
 import { requireSourceAddress } from './source-address.ts';
-import { type ClusterResult, deliverClusters, planClusters } from './sync-clusters.ts';
+import { type ClusterResult, chooseDelivery, planAhead, syncClusters } from './sync-clusters.ts';
 import { misspeltFields, refuseSharedCredentials, unmatchedWarnings } from './unmatched.ts';
 import { checkUnwrittenChannels } from './unwritten-channels.ts';
 
@@ -83,11 +83,11 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
 
   // Plan the revisions.
   const publication = await planPublication(fleet, request, selection, commit);
-  const { moves, withheld, channels, gains, transitions } = publication;
+  const { moves, withheld, gains, transitions } = publication;
 
   const signedByOtherKey = await checkUnwrittenChannels(fleet, request, selection, moves);
   const warnings = await fleetWarnings(fleet, request, selection, publication);
-  const exceptions = await endingExceptions(fleet, channels);
+  const exceptions = await endingExceptions(fleet, publication.channels);
   const adopt = await adoptCommand(fleet, delivery);
   const common = { undeclared: selection.undeclared, adopt, exceptions, transitions, signedByOtherKey };
 
@@ -96,27 +96,24 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
   // `newNames` are renamed clusters whose old folders are `kept`. They are skipped, so that reverting the rename leaves
   // nothing behind.
   const requests = await clusterRequests(fleet, request, selection, newNames);
-  // INVARIANT: `planChannels` has the channel of each selected cluster
-  // It reads `channels` at each call: before the step "Publish" it gives the planned channel, and then the stored one.
-  const channelOf = ({ settings }: ClusterRequest) => channels.get(settings.channel ?? project.channel) as Channel;
+  const foreseen = requests.map((cluster) => ({
+    request: cluster,
+    delivery: chooseDelivery(delivery),
+    channel: followedChannel(project, cluster, publication.channels),
+  }));
   const publishes = !isDryRun && moves.some(({ isUnchanged }) => !isUnchanged);
-  const checksRights = publishes && hasAccess(delivery);
-  const { all: planned, refused } = await planClusters(fleet, requests, channelOf, { isDryRun, checksRights });
-  if (refused.length > 0) {
-    const clusters = await deliverClusters(fleet, refused, channelOf, true);
-    return { moves: [], withheld: LACKS_RIGHTS, clusters, ...common, warnings };
-  }
+  const { jobs, refused } =
+    publishes && hasAccess(delivery) ? await planAhead(fleet, foreseen) : { jobs: foreseen, refused: [] };
+  if (refused.length > 0) return { moves: [], withheld: LACKS_RIGHTS, clusters: refused, ...common, warnings };
 
-  // Publish.
-  if (!isDryRun) {
-    await publication.recordCommit();
-    for (const move of moves) channels.set(move.intent.channel, await applyMove(fleet, move));
-  }
-
-  // Deliver.
-  const results = await deliverClusters(fleet, planned, channelOf, isDryRun);
+  // Publish, and deliver.
+  const channels = isDryRun ? publication.channels : await publish(fleet, publication);
+  const results = await syncClusters(
+    fleet,
+    jobs.map((job) => ({ ...job, channel: followedChannel(project, job.request, channels) })),
+  );
   if (delivery.kind === 'export' && !isDryRun) await removeFolders(fleet, delivery.folder, removed);
-  await requireUnmoved(fleet, isDryRun ? new Map() : channels);
+  if (!isDryRun) await requireUnmoved(fleet, channels);
 
   return {
     moves,
@@ -130,6 +127,24 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
     warnings: [...warnings, ...(await reserveWarnings(store))],
     ...(delivery.kind === 'export' && { out: delivery.folder, removed }),
   };
+}
+
+/** Writes the planned moves. Returns all channels of the sync by name, as the store has them afterwards. */
+async function publish(fleet: Fleet, publication: Publication): Promise<ReadonlyMap<string, Channel>> {
+  await publication.recordCommit();
+
+  const stored = new Map(publication.channels);
+  for (const move of publication.moves) stored.set(move.intent.channel, await applyMove(fleet, move));
+  return stored;
+}
+
+function followedChannel(
+  project: Project,
+  { settings }: ClusterRequest,
+  channels: ReadonlyMap<string, Channel>,
+): Channel {
+  // INVARIANT: `planChannels` has the channel of each selected cluster
+  return channels.get(settings.channel ?? project.channel) as Channel;
 }
 
 /** Adds what a cluster gains and loses, with a warning if it gains a `Deny` binding and fails open by choice. */
@@ -177,7 +192,7 @@ async function clusterRequests(
   { selected }: ClusterSelection,
   skippedNames: readonly string[],
 ): Promise<readonly ClusterRequest[]> {
-  const { delivery, rotates = false, forgets = false, takesOver = false } = job;
+  const { delivery, isDryRun = false, rotates = false, forgets = false, takesOver = false } = job;
   const deploysPods = hasAccess(delivery) && fleet.project.image !== undefined;
   const hasStoreRoutes = deploysPods && (await askFunction(fleet)).kind === 'answered';
 
@@ -187,6 +202,7 @@ async function clusterRequests(
       name,
       settings,
       ...modeOf(fleet.project, settings, delivery),
+      isDryRun,
       rotates,
       isIncident: isIncident(job),
       forgets,

@@ -1,0 +1,36 @@
+/** The delivery of a direct sync, which applies the objects itself. */
+
+import { chooseSyncDefaults } from '../plan/defaults.ts';
+import { inspectCluster, refuseUndeliverable } from '../plan/in-cluster.ts';
+import { readRenderInput } from '../plan/input.ts';
+import { observeWithAccess } from '../plan/observation.ts';
+import { requireSwitchRights } from '../plan/present.ts';
+import { applyPlan } from './apply.ts';
+import type { Delivery, DeliveryResult } from './delivery.ts';
+
+export const TO_CLUSTER: Delivery<DeliveryResult> = {
+  async observe(fleet, asked, before, channel) {
+    const known = await observeWithAccess(fleet, asked, before, { checksOwner: true });
+
+    // The former owner knows the token in use, and would still take the cluster for its own.
+    const needsNewToken = known.isTakenOver && asked.credentials.kind === 'derived';
+    const request = needsNewToken ? { ...asked, rotates: true } : asked;
+    const input = await readRenderInput(
+      fleet,
+      { ...known, request, before, last: before },
+      channel,
+      chooseSyncDefaults,
+    );
+    return { input, present: { document: before }, advice: [], isComplete: false };
+  },
+
+  inspect: (fleet, basis, target) => inspectCluster(fleet, basis, target, { withAdmission: true }),
+
+  async check(fleet, plan) {
+    await refuseUndeliverable(fleet, plan);
+    if (!plan.request.isDryRun)
+      await requireSwitchRights(fleet.cluster(plan.connection.context), plan, plan.changes.webhooks);
+  },
+
+  deliver: applyPlan,
+};
