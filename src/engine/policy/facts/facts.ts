@@ -30,6 +30,8 @@ export interface Facts {
   readonly access: ReadonlyMap<string, Fact<AccessAnswer>>;
   /** Looked-up objects by the key of their `ObjectNeed`. */
   readonly objects?: ReadonlyMap<string, Fact<readonly JsonObject[]>>;
+  /** Answers a look-up that `objects` lacks, for a source without I/O. That saves evaluating all policies again. */
+  readonly findObjects?: (need: ObjectNeed) => Fact<readonly JsonObject[]> | undefined;
   /** What is known about an image; `undefined` when the fact is missing. */
   readonly images?: (need: ImageNeed) => ImageFact | undefined;
 }

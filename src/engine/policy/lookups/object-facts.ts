@@ -54,7 +54,7 @@ export function objectFacts(attributes: Attributes, facts: Facts, work: Work): O
     if (!whole) return [];
     const need = counted(whole, call.labelSelector);
     work.spend(need.key.length);
-    const fact = facts.objects?.get(need.key);
+    const fact = facts.objects?.get(need.key) ?? facts.findObjects?.(need);
     if (!fact) throw new NeedsFact({ kind: 'objects', need });
     const answer = requireKnown(fact);
     return answer.kind === 'found' ? withoutCreated(answer.value, need, attributes, work) : [];
