@@ -103,7 +103,7 @@ export interface Policies {
   decide(manifest: object, options: OwnOperation): Promise<Decision>;
   /**
    * Decides one manifest: defaults, mutations, validations. Throws `UndecidedError` if the verdict depends on a
-   * namespace that the sources lack. A mutation that only its labels would select is left out.
+   * namespace, a param or another object that the sources lack. If only a patch or a warning does, `warnings` says so.
    *
    * @example
    * ```ts

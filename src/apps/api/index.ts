@@ -2,5 +2,6 @@
 
 export { version } from '#authoring/output';
 export { InputError } from '#engine/diagnostics';
-export { compile, UndecidedError } from './policies.ts';
+export { compile } from './policies.ts';
+export { UndecidedError } from './undecided-error.ts';
 export { createWebhook } from './webhook.ts';

@@ -1,47 +1,19 @@
 /** Compiles policies and decides requests, with the simulation of `postern check`. */
 
-import {
-  assumedCluster,
-  clusterView,
-  combinePhases,
-  decideThroughPhases,
-  parseCluster,
-  type Simulation,
-  simulate,
-  submit,
-  warnOfDrops,
-} from '#authoring/simulate';
+import type { Judge } from '#authoring/check/judge/judge.ts';
+import { clusterView, parseCluster, type Simulation, simulate, warnOfDrops } from '#authoring/simulate';
 import { compilePolicies } from '#compiler/compile';
 import { findLostNamespaces, loadManifests } from '#compiler/manifest';
 import { InputError, renderDiagnostic } from '#engine/diagnostics';
 import { SUPPORTED_VERSIONS } from '#engine/kubernetes';
 import { type CompiledPolicies, viewExpiresAt } from '#engine/policy';
-import { type JsonObject, stringifyJson } from '#engine/values';
+import { type JsonObject, once } from '#engine/values';
 import { decide, decodeReview, type Engine, encodeReview, loadEngine, offlineImages } from '#runtime/admission';
 import { answerFrom, FactError, type FactSource, type Snapshot } from '#runtime/facts';
 import type * as Api from './api.d.ts';
-import { encodeJson, readDecideInput, refuseUnknownField } from './input.ts';
-import { type FindNamespaceDoubt, namespaceDoubtFinder } from './missing-namespace.ts';
-
-export class UndecidedError extends Error {
-  override readonly name = 'UndecidedError';
-
-  static override [Symbol.hasInstance](value: unknown): boolean {
-    // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this method, and is then `this`.
-    return isInstanceOf(this, value);
-  }
-}
-
-/** Is `instanceof` as for any class, except that `UndecidedError` itself also has the errors of `undecidedByInput`. */
-function isInstanceOf(errorClass: object, value: unknown): boolean {
-  if (Function.prototype[Symbol.hasInstance].call(errorClass, value)) return true;
-  return errorClass === UndecidedError && value instanceof Error && value.name === 'UndecidedError';
-}
-
-/** A request is undecided because of a fault in the sources. That is an `UndecidedError`, and an `InputError` too. */
-function undecidedByInput(message: string): Error {
-  return Object.assign(new InputError(message), { name: 'UndecidedError' });
-}
+import { decideRequest, libraryJudge } from './decide.ts';
+import { encodeJson, readDecideInput } from './input.ts';
+import { UndecidedError } from './undecided-error.ts';
 
 const NO_REGISTRIES = offlineImages('`decide` and `review` call no registry, but `createWebhook` does');
 
@@ -57,11 +29,14 @@ export const compile: typeof Api.compile = (sources, { kubernetes, cluster, labe
   const errors = diagnostics.filter(({ severity }) => severity === 'error');
   if (!compiled || errors.length > 0) throw new InputError(errors.map(renderDiagnostic).join('\n'));
   if (compiled.validating.length + compiled.mutating.length === 0) throw new InputError('the sources have no policy');
-  const simulation = simulate(compiled, [...documents.map(({ object }) => object), ...findLostNamespaces(ofYaml)]);
-  const view = currentView(compiled, cluster, labels);
+  const objects = [...documents.map(({ object }) => object), ...findLostNamespaces(ofYaml)];
+  const simulation = simulate(compiled, objects);
+  const { droppedNamespaces = [] } = simulation.snapshot;
+  const view = currentView(compiled, objects, cluster, labels);
   return {
     warnings: [...diagnostics, ...warnOfDrops(compiled, documents)].map(renderDiagnostic),
-    decide: async (object, options = {}) => decideManifest(view(), simulation, readDecideInput(object, options)),
+    decide: async (object, options = {}) =>
+      decideRequest(view().judge(), readDecideInput(object, options), droppedNamespaces),
     async review(body, phase) {
       if (typeof body === 'string') return answerReview(view(), simulation, body, phase);
       if (body instanceof Uint8Array) return answerReview(view(), simulation, new TextDecoder().decode(body), phase);
@@ -73,7 +48,8 @@ export const compile: typeof Api.compile = (sources, { kubernetes, cluster, labe
 /** The policies as one cluster enforces them now. */
 interface LoadedView {
   readonly engine: Engine;
-  readonly findNamespaceDoubt: FindNamespaceDoubt;
+  /** Only `decide` needs it, so it is made at the first call. */
+  judge(): Judge;
   /** When an exception expires, in milliseconds since 1970. */
   readonly until: number;
 }
@@ -81,6 +57,7 @@ interface LoadedView {
 /** The view is loaded again when an exception expires. */
 function currentView(
   compiled: CompiledPolicies,
+  objects: readonly JsonObject[],
   cluster: string | undefined,
   labels: Api.CompileOptions['labels'],
 ): () => LoadedView {
@@ -89,43 +66,17 @@ function currentView(
   const declared = labels && name ? { [name]: { labels } } : {};
   const load = (): LoadedView => {
     const view = clusterView(compiled, { cluster, declared, now: Date.now() });
-    return { engine: loadEngine(view), findNamespaceDoubt: namespaceDoubtFinder(view), until: viewExpiresAt(view) };
+    const engine = loadEngine(view);
+    return {
+      engine,
+      judge: once(() => libraryJudge(view, engine, objects, NO_REGISTRIES)),
+      until: viewExpiresAt(view),
+    };
   };
   let loaded = load();
   return () => {
     if (Date.now() >= loaded.until) loaded = load();
     return loaded;
-  };
-}
-
-async function decideManifest(
-  { engine, findNamespaceDoubt }: LoadedView,
-  { kinds, snapshot }: Simulation,
-  test: JsonObject,
-): Promise<Api.Decision> {
-  const submission = submit(test, { ...kinds, onUnknownField: refuseUnknownField });
-  const cluster = { ...assumedCluster(snapshot), images: NO_REGISTRIES };
-  const result = await decideThroughPhases(engine, submission.request, cluster, submission);
-  if (result.kind === 'undecided') {
-    const isDropped = snapshot.droppedNamespaces?.includes(submission.request.namespace ?? '');
-    throw isDropped ? undecidedByInput(result.message) : new UndecidedError(result.message);
-  }
-
-  const { request } = submission;
-  const lacksNamespace =
-    request.namespace && request.kind.kind !== 'Namespace' && !snapshot.namespaces?.has(request.namespace);
-  const doubt = lacksNamespace ? await findNamespaceDoubt(request, result, cluster) : undefined;
-  if (doubt) throw new UndecidedError(doubt);
-
-  const { verdict, patch } = combinePhases(result);
-  const { allowed, status, warnings } = verdict;
-  return {
-    allowed,
-    message: status?.message,
-    warnings,
-    object: result.object && JSON.parse(stringifyJson(result.object)),
-    ...(result.original && { defaulted: JSON.parse(stringifyJson(result.original)) }),
-    patch: allowed ? JSON.parse(stringifyJson(patch)) : [],
   };
 }
 

@@ -6,7 +6,8 @@ import { r2Store } from '#runtime/store/r2.ts';
 import type * as Api from './api.d.ts';
 
 export { version } from '#authoring/output/version.ts';
-export { compile, UndecidedError } from './policies.ts';
+export { compile } from './policies.ts';
+export { UndecidedError } from './undecided-error.ts';
 export { InputError };
 
 export const createWebhook: typeof Api.createWebhook = async (settings: WorkerEnv | undefined) => {

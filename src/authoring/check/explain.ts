@@ -2,11 +2,12 @@
 
 import { type ExitCode, type Io, oneLine, paint, plainStory, storyLines } from '#authoring/output';
 import { diffAsYaml, formatChange } from '#authoring/output/object-changes.ts';
-import { type Admission, explainerOf, storyOf } from '#authoring/simulate';
+import { type Admission, explainerOf, notingOtherClusters, storyOf } from '#authoring/simulate';
 import type { Application } from '#compiler/explain';
 import { InputError } from '#engine/diagnostics';
 import { assumptionNote } from './judge/assumed-namespace.ts';
-import { type JudgePolicies, judgeFor, setupFor } from './judge/judge.ts';
+import type { JudgedRequest } from './judge/context.ts';
+import { type JudgePolicies, judgeFor, judgeWithRequests, setupFor } from './judge/judge.ts';
 import { compareReplay, comparisonLines, type Replay } from './replay.ts';
 import { createErrorNote } from './reports/error-note.ts';
 import { json, patchFields, skippedRow } from './reports/reports.ts';
@@ -57,16 +58,13 @@ export async function explainObjects(
 ): Promise<ExitCode> {
   if (format !== 'text' && format !== 'json') throw new InputError('--explain writes text or json');
 
-  // Record what the policies do with each request that an object causes.
   const engine = explainerOf(policies.compiled);
-  const recorded: Story[] = [];
-  const judge = judgeFor(await setupFor(targets, policies), io.err, {
-    engine,
-    watch: (answer, dependent, isRestart) => {
-      const admission = answer.kind === 'undecided' ? undefined : answer;
-      recorded.push({ dependent, isRestart, admission, applications: admission ? storyOf(engine, admission) : [] });
-    },
-  });
+  const judge = judgeFor(await setupFor(targets, policies), io.err, { engine });
+  const tell = ({ answer, dependent, isRestart }: JudgedRequest): Story => {
+    const admission = answer.kind === 'undecided' ? undefined : answer;
+    const applications = admission ? notingOtherClusters(storyOf(engine, admission), policies.documents ?? []) : [];
+    return { dependent, isRestart, admission, applications };
+  };
 
   const correctByRealPods = believingRealPods();
   const rows: object[] = [];
@@ -75,13 +73,13 @@ export async function explainObjects(
   const errors = createErrorNote(policies, io);
 
   for await (const subject of replay ? [replay.subject] : targets.subjects()) {
-    const simulated = await judge(subject);
+    const { result: simulated, requests } = await judgeWithRequests(judge, subject);
     const result = correctByRealPods(subject, simulated);
 
-    // Take this object's stories, which empties the list for the next one. If the cluster's real Pods have refuted a
-    // finding, drop the story of the simulated Pod. The real Pods are explained as objects of their own.
+    // If the cluster's real Pods have refuted a finding, drop the story of the simulated Pod. The real Pods are
+    // explained as objects of their own.
     const isRefuted = result !== simulated;
-    const stories = recorded.splice(0).filter(({ dependent }) => !(isRefuted && dependent === 'Pod'));
+    const stories = requests.filter(({ dependent }) => !(isRefuted && dependent === 'Pod')).map(tell);
 
     const comparison = replay && compareReplay(replay, stories);
     if (format === 'json') {

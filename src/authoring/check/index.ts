@@ -22,6 +22,7 @@ export { failuresText, fleetExitCode, type InCluster, inClusters } from './fleet
 export { admitAndCheckPatch } from './judge/checked-admission.ts';
 export { NOT_DECODED } from './judge/error-texts.ts';
 export { type JudgePolicies, judgeFor } from './judge/judge.ts';
+export { judgeAll } from './judge/judge-all.ts';
 export { judgeBoth } from './judge/judge-both.ts';
 export { MISSING_FACTS } from './judge/missing-facts.ts';
 export {
@@ -33,7 +34,8 @@ export {
   subjectsOfLine,
   withoutObject,
 } from './log-line.ts';
-export { checkOutage, findRefusals, type OutageOptions, printFleetOutage } from './outage.ts';
+export { findRefusals, type OutageOptions } from './outage/find-refusals.ts';
+export { checkOutage, printFleetOutage } from './outage/report.ts';
 export { readPolicies } from './read-policies.ts';
 export { withRegistries } from './registries.ts';
 export { checkCluster, FLEET_FORMATS, printFleetCheck } from './reports/fleet-report.ts';
@@ -49,6 +51,7 @@ export {
   type ObjectFinding,
   type ObjectResult,
   type ObjectToJudge,
+  reportCopy,
   skipped,
   verdictOfFindings,
 } from './results.ts';

@@ -6,8 +6,8 @@
  * it is, and the values of `result` and `severity`. Users' scripts rely on those names and values.
  */
 
-import type { EvaluationError } from '#authoring/lint';
 import type { ExitCode } from '#authoring/output';
+import type { EvaluationError } from '#authoring/simulate';
 import type { DiffOperation } from '#engine/jsonpatch';
 import { type Decision, notedExceptions } from '#engine/policy';
 import { type JsonObject, stringAt, withBareNumbers } from '#engine/values';
@@ -46,6 +46,8 @@ export interface ObjectToJudge {
   /** Set if `object` is a manifest that is merged into an existing object. `oldObject` takes precedence. */
   readonly previous?: Previous;
   readonly isDeleted?: true;
+  /** A request in the form of a test case. Only this one is judged, and `object` just gives the result its name. */
+  readonly request?: JsonObject;
   /** Placeholders for the Namespaces that the parser may have lost from its document. */
   readonly lostNamespaces?: readonly JsonObject[];
   /** Why an install does not deploy it. */

@@ -6,19 +6,20 @@
  */
 
 import { type Io, oneLine } from '#authoring/output';
-import { boundRules, CONTEXT_KINDS, clusterKindsFor, describeDrops, impersonate, typeOf } from '#authoring/simulate';
+import { boundRules, CONTEXT_KINDS, clusterKindsFor, describeDrops, impersonate } from '#authoring/simulate';
 import type { ClusterClient, ClusterLister } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { dns1123Label, groupResourceText } from '#engine/kubernetes';
-import { type CompiledPolicies, type FactRequirements, loadPolicies, pluralsOf, requirements } from '#engine/policy';
-import { editAt, type JsonObject, once, stringAt } from '#engine/values';
-import { type FactSource, type FactsScope, type ImageSource, scopeOf } from '#runtime/facts';
-import { appliedUpdate } from './judge/applied-update.ts';
+import { type CompiledPolicies, loadPolicies, pluralsOf } from '#engine/policy';
+import { type JsonObject, once } from '#engine/values';
+import { type FactSource, type FactsScope, scopeOf } from '#runtime/facts';
+import { openManifests } from './judge/manifests.ts';
 import type { MissingFacts } from './judge/missing-facts.ts';
-import { REFERABLE_TYPES, ROLLOUT_TYPE, referenceOf, type WorkloadReference } from './judge/workload-refs.ts';
+import type { CheckSurroundings } from './judge/surroundings.ts';
+import { rulesForUpkeep } from './outage/upkeep.ts';
 import { type ManifestRepository, openRepository } from './repository/repository.ts';
 import type { RepositoryOptions } from './repository/survey.ts';
-import { failsCheck, isSkipped, type ObjectToJudge, type Previous, type SkippedInput, skipped } from './results.ts';
+import { failsCheck, isSkipped, type ObjectToJudge, type SkippedInput, skipped } from './results.ts';
 import {
   type ClusterScope,
   needsDefaultsOf,
@@ -54,26 +55,8 @@ export interface ClusterToCheck extends Omit<ClusterScope, 'namespace'> {
   readonly subjects?: readonly ObjectToJudge[] | undefined;
   /** The objects of `paths` are judged, with the facts of this cluster. */
   readonly suppliesFactsOnly?: boolean;
-}
-
-/**
- * What can change the results of the judged objects: other objects, and the facts of a running cluster. Without `facts`
- * and `images` it is plain data.
- */
-export interface CheckSurroundings {
-  readonly objects: readonly JsonObject[];
-  /** Those of `objects` that come from `--cluster-objects`. */
-  readonly clusterObjects?: readonly JsonObject[];
-  readonly missingFacts?: MissingFacts | undefined;
-  readonly facts?: FactSource;
-  /** The registries, for `--verify-images`. */
-  readonly images?: ImageSource;
-  /** The objects are those of an inventory, which leaves out values. */
-  readonly isInventory?: boolean | undefined;
-  /** Set if the Pods of custom workloads are judged. It has the objects that Rollouts name in `workloadRef`. */
-  readonly customWorkloads?:
-    | { readonly references: readonly WorkloadReference[]; readonly referencedWorkloads: readonly ObjectToJudge[] }
-    | undefined;
+  /** Also lists the objects whose eviction or scaling a policy could match. */
+  readonly withUpkeep?: boolean;
 }
 
 /** The objects to judge, and what is known of the cluster around them. */
@@ -106,31 +89,9 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
 
   const user = options.user === undefined ? undefined : impersonate(options.user, options.groups);
   const repository = await openRepository(options, io);
-  const oldByIdentity = oldObjects(await openRepository({ ...options, paths: options.old }, io), io);
+  const old = readOldObjects(await openRepository({ ...options, paths: options.old }, io), io);
   const clusterDocuments = await readClusterObjects(options, sets, io);
-  const clusterObjects = clusterDocuments.map(inItsNamespace);
-  const storedObjects = new Map(clusterObjects.map((object) => [subjectIdentity({ object }), object]));
-
-  /** Returns what `--old` knows of an object, and with `orStored` also what `--cluster-objects` knows. */
-  const previousOf = (subject: ObjectToJudge, orStored: boolean): Previous | undefined => {
-    const identity = subjectIdentity(subject);
-    const stored = orStored ? storedObjects.get(identity) : undefined;
-    return stored ? { stored, ...oldByIdentity.get(identity) } : oldByIdentity.get(identity);
-  };
-  const afterApply = (object: JsonObject): JsonObject =>
-    appliedUpdate(object, previousOf({ object }, true) ?? {}).object;
-
-  /** Makes the subject an update, if its previous state is known. */
-  const withPreviousState = (subject: ObjectToJudge, isOfCluster: boolean): ObjectToJudge => {
-    // An object of `--cluster-objects` counts as the previous state only for a Namespace. Those files can be out of
-    // date, and a workload that they made look unchanged would not have its Pods checked.
-    const previous = previousOf(subject, subject.object['kind'] === 'Namespace');
-    const oldObject = previous?.stored ?? previous?.manifest;
-    if (!previous || !oldObject) return subject;
-
-    // An object of a cluster is whole. A manifest is merged into `previous` when it is judged.
-    return isOfCluster ? { ...subject, oldObject } : { ...subject, previous };
-  };
+  const manifests = openManifests({ repository, old, clusterDocuments });
 
   /** A skip for each resource whose defaults `surroundings` could not read. `subjects` reports them at its end. */
   const unread = new Map<string, SkippedInput>();
@@ -145,7 +106,7 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
       const chosen = judgedCluster?.subjects;
       const subjects = judgedCluster ? (chosen ?? subjectsInCluster(judgedCluster, namespace, sets, io)) : repository();
       for await (const subject of subjects)
-        yield isSkipped(subject) ? subject : withPreviousState(subject, judgedCluster !== undefined);
+        yield isSkipped(subject) ? subject : manifests.withPreviousState(subject, judgedCluster !== undefined);
 
       // A caller that has chosen its objects gets only those, so these skips become notes.
       if (chosen) for (const { name, reason } of unread.values()) io.err(`${name}: ${reason}\n`);
@@ -171,24 +132,13 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
     },
 
     async surroundings(compiled) {
-      const policies = loadPolicies(compiled, { lazy: true });
-      if ('error' in policies) throw new InputError(policies.error);
-      const needed = requirements(policies);
-
-      // Of two objects with one name the later counts, so the files come last.
       if (!cluster) {
-        const lost = clusterDocuments.flatMap(({ lostNamespaces = [] }) => lostNamespaces);
-        const objects = [...lost, ...clusterObjects, ...contextIn(repository, needed).map(afterApply)];
-        const surroundings = { objects, clusterObjects, missingFacts: options.missingFacts };
-        if (!options.withCustomWorkloads) return surroundings;
-
-        const references = referencesIn(repository);
-        const referencedWorkloads = referencedIn(references, repository, clusterDocuments, (subject) =>
-          withPreviousState(subject, false),
-        );
-        return { ...surroundings, customWorkloads: { references, referencedWorkloads } };
+        const customWorkloads = options.withCustomWorkloads ? manifests.customWorkloads() : undefined;
+        return { ...manifests.surroundings(compiled), missingFacts: options.missingFacts, customWorkloads };
       }
 
+      const policies = loadPolicies(compiled, { lazy: true });
+      if ('error' in policies) throw new InputError(policies.error);
       return {
         isInventory: cluster.isInventory,
         facts: await cluster.facts(scopeOf(policies.compiled)),
@@ -215,81 +165,14 @@ async function* subjectsInCluster(
   sets: readonly CompiledPolicies[],
   io: Io,
 ): AsyncGenerator<ObjectToJudge | SkippedInput> {
-  const rules = sets.flatMap(cluster.isInventory ? storedRules : boundRules);
+  const ofObjects = sets.flatMap(cluster.isInventory ? storedRules : boundRules);
+  const rules = cluster.withUpkeep ? [...ofObjects, ...rulesForUpkeep(ofObjects)] : ofObjects;
   io.progress('reading the objects');
   for await (const listed of objectsInCluster(cluster.reader, rules, { ...cluster, namespace })) {
     if ('error' in listed)
       yield skipped(listed.isNeededBy(rules) ? 'unchecked' : 'harmless', listed.error.message, undefined, listed.name);
     else if (listed.toJudge) yield listed.toJudge;
   }
-}
-
-/** A first pass over the files, which keeps only the objects that admission can read. */
-function contextIn(
-  repository: ManifestRepository,
-  { paramKinds, access, lookups = [] }: FactRequirements,
-): readonly JsonObject[] {
-  const kinds = [
-    ...CONTEXT_KINDS.definitions,
-    ...CONTEXT_KINDS.plugins,
-    ...CONTEXT_KINDS.namespaces,
-    ...(access.length > 0 ? CONTEXT_KINDS.access : []),
-    ...[...paramKinds, ...lookups].map(({ apiVersion, kind }) => `${apiVersion}/${kind}`),
-  ];
-  const objects: JsonObject[] = [];
-  for (const document of repository(kinds)) {
-    if (isSkipped(document)) continue;
-    // Skip what an install does not deploy: an unused Namespace must not exempt anything. But a definition only
-    // describes its kind, so it counts.
-    if (document.role && document.object['kind'] !== 'CustomResourceDefinition') continue;
-
-    objects.push(...(document.lostNamespaces ?? []));
-
-    const isLookedUp = lookups.some(({ kind }) => kind === document.object['kind']);
-    if (!kinds.includes(typeOf(document.object)) && !isLookedUp) continue;
-
-    // A copy, whose strings do not keep the text of their file alive.
-    objects.push(structuredClone(inItsNamespace(document)));
-  }
-  return objects;
-}
-
-/** Lists the `workloadRef` of each Rollout of the files. */
-function referencesIn(repository: ManifestRepository): readonly WorkloadReference[] {
-  const references: WorkloadReference[] = [];
-  for (const document of repository([ROLLOUT_TYPE])) {
-    const reference = isSkipped(document) ? undefined : referenceOf(inItsNamespace(document));
-    if (reference) references.push(structuredClone(reference));
-  }
-  return references;
-}
-
-/**
- * Finds the objects whose names are in `references`: first those of `clusterDocuments`, and
- * then those of the files, each as `withPreviousState` makes it.
- */
-function referencedIn(
-  references: readonly WorkloadReference[],
-  repository: ManifestRepository,
-  clusterDocuments: readonly ObjectToJudge[],
-  withPreviousState: (subject: ObjectToJudge) => ObjectToJudge,
-): readonly ObjectToJudge[] {
-  const names = new Set(references.map(({ name }) => name));
-  if (names.size === 0) return [];
-
-  const isReferenced = ({ object, role }: ObjectToJudge): boolean =>
-    !role && REFERABLE_TYPES.includes(typeOf(object)) && names.has(stringAt(object, 'metadata', 'name'));
-
-  // An object of the cluster is not applied, so it counts as an update that changes nothing.
-  const found = clusterDocuments.filter(isReferenced).map((document): ObjectToJudge => {
-    const object = inItsNamespace(document);
-    return { object, oldObject: object };
-  });
-  for (const document of repository(REFERABLE_TYPES)) {
-    if (isSkipped(document) || !isReferenced(document)) continue;
-    found.push(structuredClone({ ...withPreviousState(document), object: inItsNamespace(document) }));
-  }
-  return found;
 }
 
 /**
@@ -314,43 +197,16 @@ async function readClusterObjects(
   });
 }
 
-function inItsNamespace(subject: ObjectToJudge): JsonObject {
-  return editAt(subject.object, ['metadata'], (metadata) => ({
-    ...metadata,
-    namespace: destinationNamespace(subject),
-  }));
-}
-
-/**
- * Indexes the objects of `--old` by `subjectIdentity`. One with a uid came from a cluster, and any other is a manifest.
- * Throws `InputError` for an invalid document.
- */
-function oldObjects(repository: ManifestRepository, io: Io): ReadonlyMap<string, Previous> {
-  const objects = new Map<string, Previous>();
-  for (const document of repository()) {
-    if (document.role) continue;
-    if (!isSkipped(document)) {
-      const { object } = document;
-      const previous = stringAt(object, 'metadata', 'uid') === '' ? { manifest: object } : { stored: object };
-      if (stringAt(object, 'metadata', 'name') !== '') objects.set(subjectIdentity(document), previous);
-      continue;
-    }
+/** Lists the objects of `--old`. Throws `InputError` for an invalid document. */
+function readOldObjects(repository: ManifestRepository, io: Io): readonly ObjectToJudge[] {
+  return [...repository()].flatMap((document) => {
+    if (document.role) return [];
+    if (!isSkipped(document)) return [document];
 
     const { severity, name, reason } = document;
     // Skipping it would be unsafe: its objects would be judged as new, and pass every policy for updates.
     if (severity === 'invalid') throw new InputError(oneLine(`--old: ${name}: ${reason}`));
     if (severity === 'unchecked') io.err(`${oneLine(`--old: skipped ${name}: ${reason}`)}\n`);
-  }
-  return objects;
-}
-
-/** Returns the key by which an object is found again in `--old` and `--cluster-objects`. It has the API version. */
-function subjectIdentity(subject: ObjectToJudge): string {
-  const { object } = subject;
-  const namespace = object['kind'] === 'Namespace' ? '' : destinationNamespace(subject);
-  return `${typeOf(object)} ${namespace} ${stringAt(object, 'metadata', 'name')}`;
-}
-
-function destinationNamespace({ object, target }: ObjectToJudge): string {
-  return stringAt(object, 'metadata', 'namespace') || (target?.namespace ?? 'default');
+    return [];
+  });
 }

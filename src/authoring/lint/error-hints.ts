@@ -1,10 +1,10 @@
 /** Finds the warnings of `lint` that explain an error in the evaluation of a policy. */
 
+import type { EvaluationError } from '#authoring/simulate';
 import { isPolicyDocument, type PolicyDocument } from '#compiler/compile';
 import { helpForJavaScriptName } from '#compiler/compile/expressions/javascript-habits.ts';
 import { constantString, type Expr, partsOf } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
-import type { Outcome } from '#engine/policy';
 import { groupBy } from '#engine/values';
 import { absentFields } from './traps/absent-fields.ts';
 import { absentNamespace } from './traps/absent-namespaces.ts';
@@ -16,14 +16,6 @@ import { refusedVersion } from './traps/other-versions.ts';
 import { quantityOfInteger } from './traps/quantities.ts';
 import type { Trap, TrapFinding, TrapPolicy } from './traps/trap.ts';
 
-export interface EvaluationError {
-  readonly policy: string;
-  /** The path of the expression, such as `spec.validations[0].expression`. Absent if a patch has failed. */
-  readonly field?: string | undefined;
-  /** The key of a "no such key". It can come from an object, so it is only compared, and never printed. */
-  readonly missingKey?: string | undefined;
-}
-
 /** The traps through which some objects cause an error. */
 export const ERROR_TRAPS: readonly Trap[] = [
   absentFields,
@@ -34,18 +26,6 @@ export const ERROR_TRAPS: readonly Trap[] = [
   nameBeforeGeneration,
   refusedVersion,
 ];
-
-/** Lists the errors in an outcome, whatever their effect. */
-export function listErrors({ records, decisions }: Outcome): readonly EvaluationError[] {
-  const ofExpressions = records
-    .filter(({ message }) => message !== undefined)
-    .map(({ policy, field, message = '' }) => ({ policy, field, missingKey: /no such key: (.+)$/.exec(message)?.[1] }));
-  // Only the error of an evaluation has a `detail`. That of a missing param, for example, has none.
-  const others = decisions.filter(
-    ({ policy, detail }) => detail !== undefined && !ofExpressions.some((error) => error.policy === policy),
-  );
-  return [...ofExpressions, ...others.map(({ policy }) => ({ policy }))];
-}
 
 /** Returns the warnings for the expressions that have these errors, each once. */
 export function findErrorHints(

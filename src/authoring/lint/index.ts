@@ -1,5 +1,5 @@
 export { deadRules } from './dead-rules.ts';
-export { ERROR_TRAPS, type EvaluationError, findErrorHints, listErrors } from './error-hints.ts';
+export { ERROR_TRAPS, findErrorHints } from './error-hints.ts';
 export { fleetSlips } from './fleet-slips.ts';
 export { correct, dropRefusedFixes, type Linted, lintAll } from './lint-sources.ts';
 export { type RepairedObject, repairedObject } from './patch-evidence.ts';

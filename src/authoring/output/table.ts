@@ -33,3 +33,8 @@ export function age(time: string | undefined, now: number): string {
 export function shortDigest(digest: string): string {
   return digest.slice(0, 'sha256-'.length + 12);
 }
+
+/** Formats a time in RFC 3339 for people: `2027-01-13 00:00 UTC`. */
+export function minuteInUtc(time: string): string {
+  return `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}

@@ -2,7 +2,8 @@
 
 import { type Application, createExplainer, type Explainer } from '#compiler/explain';
 import { InputError } from '#engine/diagnostics';
-import type { CompiledPolicies } from '#engine/policy';
+import { type CompiledPolicies, clusterSelectorOf } from '#engine/policy';
+import { type JsonObject, stringAt } from '#engine/values';
 import type { Admission } from './whole-admission.ts';
 
 /** Creates the explainer for these policies. Throws `InputError` when they cannot run. */
@@ -16,3 +17,27 @@ export function explainerOf(compiled: CompiledPolicies): Explainer {
 export function storyOf(explainer: Explainer, { mutated, outcome }: Admission): readonly Application[] {
   return [...new Set([...(mutated ? [mutated] : []), outcome])].flatMap((one) => explainer.explain(one));
 }
+
+/**
+ * Corrects the reason of each policy whose bindings are all for other clusters. The explainer has only the view of one
+ * cluster, in which such a policy has no binding. `documents` are those of the policy files.
+ */
+export function notingOtherClusters(
+  story: readonly Application[],
+  documents: readonly { readonly object: JsonObject }[],
+): readonly Application[] {
+  return story.map((application) => {
+    if (application.reason?.message !== NO_BINDING) return application;
+
+    const selectors = documents
+      .filter(({ object }) => stringAt(object, 'spec', 'policyName') === application.policy)
+      .flatMap(({ object }) => clusterSelectorOf(object) ?? []);
+    if (selectors.length === 0) return application;
+    return {
+      ...application,
+      reason: { field: '', message: `it is bound only in other clusters: ${selectors.join('; ')}` },
+    };
+  });
+}
+
+const NO_BINDING = 'no binding names the policy';

@@ -16,8 +16,15 @@ export interface LostPatch {
   readonly message: string;
 }
 
-/** The policies that change a request's object though their variable is false. Each runs alone, on the object as it was sent. */
-export type FindLostPatches = (request: AdmissionRequest, source: FactSource) => Promise<readonly LostPatch[]>;
+/**
+ * The policies that change a request's object though their variable is false. Each runs alone, on the object as it was sent.
+ * `among` limits the search to the policies of these names.
+ */
+export type FindLostPatches = (
+  request: AdmissionRequest,
+  source: FactSource,
+  among?: readonly string[],
+) => Promise<readonly LostPatch[]>;
 
 export function lostPatchFinder(compiled: CompiledPolicies): FindLostPatches {
   const alone = (policy: CompiledMutatingPolicy) =>
@@ -25,9 +32,10 @@ export function lostPatchFinder(compiled: CompiledPolicies): FindLostPatches {
   const declaring = compiled.mutating
     .filter(({ variables }) => variables.some(({ name }) => name === NEEDS_PATCH))
     .map((policy) => ({ policy: policy.name, own: alone(policy), probe: alone(probeOf(policy)) }));
-  return async (request, source) => {
+  return async (request, source, among) => {
     const lost: LostPatch[] = [];
     for (const { policy, own, probe } of declaring) {
+      if (among && !among.includes(policy)) continue;
       const probed = await decide({ engine: probe(), phase: 'mutate', request, source });
       if (probed.kind === 'undecided' || !probed.outcome.verdict.allowed) continue;
       const done = await decide({ engine: own(), phase: 'mutate', request, source });

@@ -2,7 +2,7 @@
 
 import { PLUGIN_KINDS } from '#authoring/intake';
 import { type AdmissionRequest, POLICY_GROUP } from '#engine/kubernetes';
-import { type CompiledPolicies, clusterSelectorOf } from '#engine/policy';
+import { type CompiledPolicies, type CompiledPolicy, clusterSelectorOf } from '#engine/policy';
 import { editAt, groupBy, type Json, type JsonObject, own, stringAt, valueAt } from '#engine/values';
 import { readRbac, type Snapshot } from '#runtime/facts';
 import type { AssumedCluster } from './assumed-cluster.ts';
@@ -32,7 +32,8 @@ export function simulate(compiled: Partial<CompiledPolicies>, manifests: readonl
   const byName = new Map<string, JsonObject>();
   for (const manifest of manifests) {
     // A param for a group of clusters is in the view of the bundle, or is for other clusters.
-    const object = clusterSelectorOf(manifest) === undefined ? stored(manifest, empty) : undefined;
+    const isLeftOut = clusterSelectorOf(manifest) !== undefined || isParamWithoutNamespace(manifest, compiled);
+    const object = isLeftOut ? undefined : stored(manifest, empty);
     if (object) byName.set(`${placeOf(object)} ${stringAt(object, 'metadata', 'name')}`, object);
   }
   const [params, byPlace] = [groupBy(byName.values(), typeOf), groupBy(byName.values(), placeOf)];
@@ -46,6 +47,18 @@ export function simulate(compiled: Partial<CompiledPolicies>, manifests: readonl
     kinds: clusterKindsFor(compiled, manifests, (kind, namespace) => byPlace.get(`${kind} ${namespace}`) ?? []),
     snapshot: { namespaces, droppedNamespaces, params, ...(rbac && { rbac: readRbac(rbac) }) },
   };
+}
+
+/** Whether a manifest is a param that needs a namespace, and has none. The compiler warns that no policy finds it. */
+export function isParamWithoutNamespace(
+  manifest: JsonObject,
+  { validating = [], mutating = [] }: Partial<CompiledPolicies>,
+): boolean {
+  const isItsParam = ({ paramKind }: CompiledPolicy): boolean =>
+    paramKind?.resource?.namespaced === true && typeOf(manifest) === `${paramKind.apiVersion}/${paramKind.kind}`;
+  return (
+    stringAt(manifest, 'metadata', 'namespace') === '' && (validating.some(isItsParam) || mutating.some(isItsParam))
+  );
 }
 
 export interface Submission {

@@ -12,7 +12,7 @@ import {
   SEE_DETAILS,
   withoutQuotes,
 } from '#authoring/files';
-import { deadRules, type EvaluationError, findErrorHints, findTraps, listErrors } from '#authoring/lint';
+import { deadRules, findErrorHints, findTraps } from '#authoring/lint';
 import {
   type Io,
   isWithoutEffect,
@@ -24,7 +24,9 @@ import {
 } from '#authoring/output';
 import {
   clusterView,
+  type EvaluationError,
   type FindLostPatches,
+  listErrors,
   lostPatchFinder,
   RequestError,
   type Simulation,

@@ -21,6 +21,7 @@ import {
   patching,
   policy,
   requestOf,
+  withParam,
 } from '../../support/fixtures/manifests.ts';
 import { attestorOf } from '../../support/images/documents.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -171,6 +172,26 @@ it("does not guess a cluster's labels", async () => {
   expect(() => compile(sources, { cluster: 'prod' })).toThrow('depends on the labels of `prod`');
   const allowed = async (labels) => (await compile(sources, { cluster: 'prod', labels }).decide(bad)).allowed;
   expect([await allowed({ env: 'prod' }), await allowed({})]).toEqual([false, true]);
+});
+
+it('warns where a missing fact could change a patch or a warning, and throws where it could deny', async () => {
+  const decide = (...items) => compile(yaml(items.flat())).decide(good);
+  const needsNamespace = [
+    expect.stringMatching(/^p: not checked: the sources lack the labels of the namespace default/),
+  ];
+  const selected = { binding: inEnv('prod').binding };
+  const guessing = policy('p', 'has(namespaceObject.metadata.labels.env)', {
+    binding: { validationActions: ['Warn'] },
+  });
+
+  expect(await decide(mutation('p', "'x'", selected))).toMatchObject({ patch: [], warnings: needsNamespace });
+  expect(await decide(guessing)).toMatchObject({ allowed: true, warnings: needsNamespace });
+  expect(await decide(mutation('p', "'x'", selected), namespace('default'))).toMatchObject({ patch: [], warnings: [] });
+
+  const reading = policy('p', 'true', withParam({ name: 'limits' }));
+  const param = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'limits' } };
+  await expect(decide(reading, param)).rejects.toThrow('the sources lack the ConfigMap default/limits');
+  expect(await decide(reading, object('ConfigMap', 'limits'))).toMatchObject({ allowed: true, warnings: [] });
 });
 
 it('needs no Namespace for a policy that reads only its name', async () => {

@@ -41,9 +41,9 @@ export async function openCheck(
   ofFiles: FileOptions = {},
 ): Promise<OpenedCheck> {
   const policies = { ...all, compiled: enforced(all.compiled), withoutDetails: isOutputPublic(args, cluster) };
-  const withCustomWorkloads = !args.given('outage');
+  const listed = cluster && { ...cluster, withUpkeep: args.given('outage') };
   const targets = await openTargets(
-    { ...targetOptions(args, args.paths, io), ...ofFiles, cluster, kubernetes, withCustomWorkloads },
+    { ...targetOptions(args, args.paths, io), ...ofFiles, cluster: listed, kubernetes, withCustomWorkloads: true },
     [policies.compiled],
     io,
   );

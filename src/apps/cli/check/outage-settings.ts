@@ -1,10 +1,11 @@
-/** Chooses the settings of the webhooks for `check --outage`, if it is not for one cluster of postern.yaml. */
+/** Chooses the settings of the webhooks for `check --outage`, where postern.yaml alone does not tell them. */
 import type { Io } from '#authoring/output';
 import { parseCluster } from '#authoring/simulate';
+import { contextNames } from '#cluster-client';
 import { PREFILTER_SINCE } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION, minorOf } from '#engine/kubernetes';
-import { readClusters } from '#fleet/operations/documents/clusters.ts';
+import { readCluster, readClusters } from '#fleet/operations/documents/clusters.ts';
 import { connectionOf, declarationOf } from '#fleet/operations/documents/connection.ts';
 import {
   CONNECT_DEFAULTS,
@@ -37,16 +38,45 @@ export async function outageSettings(
 ): Promise<Partial<WebhookSettings>> {
   const project = (await findProject(args.text('project'))) ? await readChosenProject(args) : undefined;
   const { cluster: name = '' } = parseCluster(judging.view);
-  if (!project || Object.hasOwn(project.clusters, name)) return {};
+  if (!project) return {};
+  // A sync can use the context that this command reads.
+  const staysOpen = async (cluster: string) => !args.given('context') && (await cannotClose(project, cluster, io));
+  if (Object.hasOwn(project.clusters, name)) return (await staysOpen(name)) ? { failClosed: false } : {};
 
   // The check of a pull request often has no access to the store, so that is read only if it is needed.
-  const declared = declaredClusters(project);
+  const declared: Candidate[] = [];
+  for (const cluster of declaredClusters(project))
+    declared.push((await staysOpen(cluster.name)) ? { ...cluster, failClosed: false } : cluster);
   const needsStore = declared.length === 0 || name !== '' || args.text('context') !== undefined;
   const connected = needsStore ? await connectedClusters(project, io) : [];
 
   const all = [...declared, ...connected];
   const named = all.filter((cluster) => cluster.name === name || cluster.context === args.text('context'));
   return strictest(named.length > 0 ? named : all, judging.kubernetes);
+}
+
+/**
+ * Whether a declared cluster should fail closed, but no sync can close it, and then says so. An export waits for a
+ * probe, which needs a sender or a context (plan/observation.ts). In doubt a cluster counts as closed.
+ */
+async function cannotClose(project: Project, name: string, io: Io): Promise<boolean> {
+  const settings = project.clusters[name] ?? {};
+  const mayGetProof = settings.sender || settings.localCopy || settings.context || settings.failClosedWithoutProof;
+  if (project.out === undefined || mayGetProof || !webhookSettingsOf(project, settings).failClosed) return false;
+  if ((await contextNames(io))?.has(name)) return false;
+
+  try {
+    const { record } = connectionOf(name, await readCluster(await openProjectStore(project, io), name));
+    if (record.hasSender || record.mayFailClosed) return false;
+  } catch (error) {
+    if (!(error instanceof InputError || error instanceof StoreError || error instanceof BundleError)) throw error;
+    return false;
+  }
+
+  io.err(
+    `${name} is judged as failing open, because no sync can close an export that has neither a sender nor a context. An outage there stores objects without their patches\n`,
+  );
+  return true;
 }
 
 function declaredClusters(project: Project): readonly Candidate[] {

@@ -3,7 +3,8 @@
  * change a verdict.
  */
 
-import { type Io, oneLine } from '#authoring/output';
+import type { Io } from '#authoring/output';
+import { oneLine } from '#authoring/output/escape.ts';
 import { boundRules } from '#authoring/simulate';
 import { queryExpressions } from '#compiler/compile';
 import type { NamedRule } from '#engine/kubernetes';

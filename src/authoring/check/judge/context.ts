@@ -1,34 +1,54 @@
 /**
  * The settings and data for *judging* an object, that is, for predicting what the policies would say to it. `judgeFor`
- * in judge.ts builds one context for all objects, so it must hold no state of a single one.
+ * in judge.ts builds one context for all objects, so only `watch` belongs to a single one.
  */
-import type { Admission, FindLostPatches, Kinds } from '#authoring/simulate';
+import type { Admission, FindLostPatches, Kinds, Submission } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies, Undecided } from '#engine/policy';
+import type { JsonObject } from '#engine/values';
 import type { Engine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
-import type { CheckSurroundings, Targets } from '../targets.ts';
+import type { ObjectFinding } from '../results.ts';
+import type { Targets } from '../targets.ts';
 import type { FindExcepted } from './imported-exceptions.ts';
-import type { MissingFacts } from './missing-facts.ts';
+import type { FactAdvice, MissingFacts } from './missing-facts.ts';
 import type { AdmitPartly } from './not-checked.ts';
+import type { CheckSurroundings } from './surroundings.ts';
 import type { AdmitUsually } from './usual-admission.ts';
 
 export interface JudgeOptions {
   /** Replaces the engine that would be loaded from the policies, for example to trace it or to simulate an outage. */
   readonly engine?: Engine;
-  /** Set if `engine` has other policies than the setup, so that the setup's policies do not tell which facts it lacks. */
-  readonly hasOwnPolicies?: true;
-  /**
-   * Called with each answer of the engine. The answer to a workload's restart is passed on only if it has a new finding
-   * or a patch. `dependent` is set if the answer is about an object that a controller would create, and is its kind.
-   */
-  readonly watch?:
-    | ((answer: Admission | Undecided, dependent: string | undefined, isRestart?: true) => void)
-    | undefined;
+  /** Set if `engine` has other policies than the setup. These then tell which facts it lacks. */
+  readonly enginePolicies?: CompiledPolicies;
+  /** How messages say what to supply. By default they name the flags of `check`. */
+  readonly advice?: FactAdvice;
+  /** Gets each field of a manifest that postern's types lack, instead of a note for standard error. */
+  readonly onUnknownField?: NonNullable<Kinds['onUnknownField']>;
 }
 
-export interface JudgeContext extends JudgeOptions {
+/** One of the requests that an object causes, with the answer to it. */
+export interface JudgedRequest {
+  /** The request in the form of a test case: `object`, `oldObject`, `user` and so on. */
+  readonly description: JsonObject;
+  readonly submission: Submission;
+  /** The engine's answer, which takes the files for the whole cluster. `findings` say what that leaves open. */
+  readonly answer: Admission | Undecided;
+  readonly findings: readonly ObjectFinding[];
+  /** Set if a controller would send the request. It is the kind of its object, such as `Pod`. */
+  readonly dependent: string | undefined;
+  /** Set for the restart of a stored workload. That is reported only if it has a new finding or a patch. */
+  readonly isRestart?: true;
+  /** Set for a Pod that an operator would probably create. */
+  readonly isPrediction?: true;
+}
+
+export type Watch = (request: JudgedRequest) => void;
+
+export interface JudgeContext {
   readonly engine: Engine;
+  /** Gets each request of the object that is being judged. */
+  readonly watch?: Watch | undefined;
   /** What the simulated API server knows of kinds, in order to turn a manifest into a request. */
   readonly kinds: Kinds;
   readonly facts: FactSource;

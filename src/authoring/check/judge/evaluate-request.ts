@@ -5,11 +5,27 @@
  * A *dependent* is an object that a controller would create, such as a Deployment's Pod. decision-findings.ts has what
  * differs for a stored object, an unknown writer and `--missing-facts`, and request-violators.ts what a draft needs.
  */
-import { type EvaluationError, listErrors } from '#authoring/lint';
-import { type Admission, combinePhases, couldMatch, RequestError, type Submission, submit } from '#authoring/simulate';
+import {
+  type Admission,
+  combinePhases,
+  couldMatch,
+  type EvaluationError,
+  listErrors,
+  RequestError,
+  type Submission,
+  submit,
+} from '#authoring/simulate';
 import type { DiffOperation } from '#engine/jsonpatch';
 import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
-import { type Decision, isDroppedWarning, isImageWarning, type Verdict, warningText } from '#engine/policy';
+import {
+  type Decision,
+  isDroppedWarning,
+  isImageWarning,
+  type Outcome,
+  type Undecided,
+  type Verdict,
+  warningText,
+} from '#engine/policy';
 import { editAt, type JsonObject, stringAt, withMember } from '#engine/values';
 import type { ObjectFinding, Violator } from '../results.ts';
 import type { JudgeContext } from './context.ts';
@@ -55,7 +71,18 @@ export interface RequestAnswer {
  * If the API server would refuse the object before any policy sees it, the answer has a `refusal` and one finding with
  * the action `Error`.
  */
-export async function evaluateRequest(
+export function evaluateRequest(
+  description: JsonObject,
+  origin: RequestOrigin,
+  context: JudgeContext,
+): Promise<RequestAnswer> {
+  // Unlike a test, a manifest cannot choose its generation. It has one if it was merged with a stored object.
+  const test = editAt(description, ['object', 'metadata'], (metadata) => withMember(metadata, 'generation', undefined));
+  return evaluateAsGiven(test, origin, context);
+}
+
+/** Like `evaluateRequest`, for a request that is not made from a manifest. */
+export async function evaluateAsGiven(
   description: JsonObject,
   origin: RequestOrigin,
   context: JudgeContext,
@@ -64,11 +91,11 @@ export async function evaluateRequest(
   const dependentFields =
     dependent === undefined ? { isAboutPods: false } : { isAboutPods: dependent === 'Pod', dependent };
 
-  // Unlike a test, a manifest cannot choose its generation. It has one if it was merged with a stored object.
-  const test = editAt(description, ['object', 'metadata'], (metadata) => withMember(metadata, 'generation', undefined));
-
   try {
-    return await evaluateSubmission(submit(test, context.kinds), origin, dependentFields, context);
+    const submission = submit(description, context.kinds);
+    const { result, ...answer } = await evaluateSubmission(submission, origin, dependentFields, context);
+    context.watch?.({ description, submission, answer: result, findings: answer.findings, dependent });
+    return answer;
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     const message = context.withoutDetails ? NOT_DECODED : error.message;
@@ -85,7 +112,7 @@ async function evaluateSubmission(
   origin: RequestOrigin,
   dependentFields: DependentFields,
   context: JudgeContext,
-): Promise<RequestAnswer> {
+): Promise<RequestAnswer & { readonly result: Admission | Undecided }> {
   const { request } = submission;
   const { dependent } = dependentFields;
   const asFindings = (found: readonly RequestFinding[]): readonly ObjectFinding[] =>
@@ -94,13 +121,13 @@ async function evaluateSubmission(
   // With `--missing-facts`, the admission goes on without the bindings that lack a fact.
   const partial = await context.admitPartly?.(submission, context.facts);
   const { result, open, hints } = partial
-    ? { result: partial.result, open: [], hints: [] }
+    ? { result: partial.result, open: partial.open, hints: [] }
     : await context.admitUsually(submission, context.facts);
-  context.watch?.(result, dependent);
 
   const evaluated = { request, origin, partial };
   if (result.kind === 'undecided')
     return {
+      result,
       findings: asFindings(findingsWithoutVerdict(result, evaluated, context)),
       hints,
       partial,
@@ -114,11 +141,12 @@ async function evaluateSubmission(
   const findings = [
     ...decisionFindings(decisions, result.outcome, evaluated, context),
     ...open.map(openFinding),
-    ...(patch.length > 0 ? await lostPatchFindings(request, context) : []),
+    ...(patch.length > 0 ? await lostPatchFindings(request, outcome, context) : []),
     ...imageFindings(verdict),
   ];
 
   return {
+    result,
     findings: asFindings(findings),
     excepted: asFindings(await exceptedFindings(request, result, context)),
     violators: context.isDraft ? await findViolators(decisions, stored ?? null, evaluated, context) : [],
@@ -152,8 +180,13 @@ function openMutations(
 }
 
 /** It is an error if a mutating policy patches the object although its variable `posternNeedsPatch` is false. */
-async function lostPatchFindings(request: AdmissionRequest, context: JudgeContext): Promise<readonly RequestFinding[]> {
-  const lost = await context.findLostPatches(request, context.facts);
+async function lostPatchFindings(
+  request: AdmissionRequest,
+  { changes = [] }: Outcome,
+  context: JudgeContext,
+): Promise<readonly RequestFinding[]> {
+  const patching = changes.map(({ policy }) => policy);
+  const lost = await context.findLostPatches(request, context.facts, patching);
   return lost.map((patch) => ({ ...patch, action: 'Error' }));
 }
 

@@ -22,9 +22,10 @@ import {
   type Skipped,
   SLOTS,
 } from '#engine/policy';
-import { memo, stringAt, stringifyJson } from '#engine/values';
+import { isObject, type JsonObject, memo, stringAt, stringifyJson } from '#engine/values';
 import { decide, type Engine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
+import { knownPartOf } from './known-part.ts';
 import { dependsOnLabels, selectingOnlyBy } from './namespace-selectors.ts';
 
 /** A namespace that can have more labels in the cluster. */
@@ -33,7 +34,7 @@ export interface UnknownNamespace {
   readonly labels: readonly string[];
   /** What is missing, and how to supply it. */
   readonly cause: string;
-  /** Whether no file has it, so that expressions cannot read it either. */
+  /** Whether no file has it. Otherwise expressions can read the part that its manifest has. */
   readonly isAbsent?: true;
 }
 
@@ -46,12 +47,16 @@ export interface TrialResult {
   readonly patching: readonly string[];
 }
 
-/** Says which policies a trial evaluates. Those with look-ups always take part. */
+/** Says which policies a trial evaluates. */
 export interface TrialScope {
   /** Whether the policies that depend on the labels of the namespace take part. */
   readonly labels: boolean;
   /** Whether the policies with params take part. */
   readonly params: boolean;
+  /** Whether the policies with look-ups take part. */
+  readonly lookups: boolean;
+  /** Lets expressions read what the files have of the namespace. Without it, all of `namespaceObject` is unknown. */
+  readonly readsKnownPart?: true;
 }
 
 /** `usual` is the answer to the same request without unknown facts. The trial validates the object that it has made. */
@@ -73,16 +78,16 @@ const NAMESPACE_SLOT = SLOTS.indexOf('namespaceObject');
 /** How many sets of policies are kept. Each scope and each set of known labels needs its own. */
 const CACHED_SETS = 32;
 
-/** What `namespaceObject` gives while the engine runs. The engine is synchronous, so requests do not share it. */
-let unreadableNamespace: CelError | undefined;
+/** Gives the value of `namespaceObject` while the engine runs. The engine is synchronous, so requests do not share it. */
+let hideNamespace: ((namespace: JsonObject) => JsonObject | CelError) | undefined;
 
 export function trialRunner(compiled: CompiledPolicies): RunTrial {
   const cachedSet = memo<TrialPolicies>(CACHED_SETS);
 
   return async (request, usual, source, namespace, scope) => {
-    const key = `${scope.labels} ${scope.params} ${namespace?.labels}`;
+    const key = `${scope.labels} ${scope.params} ${scope.lookups} ${namespace?.labels}`;
     const { set, mutationRules } = cachedSet(key, () => loadForTrial(compiled, namespace?.labels, scope));
-    const engine = engineWithout(namespace, set);
+    const engine = engineWithout(namespace, scope, set);
     const run = async (phase: Phase, sent: AdmissionRequest) => {
       const decided = await decide({ engine, source, phase, request: sent });
       if (decided.kind !== 'undecided') return { outcome: decided.outcome, skipped: decided.outcome.undecided ?? [] };
@@ -114,7 +119,8 @@ function loadForTrial(
   const widened = <Policy extends CompiledPolicy>(policy: Policy): Policy =>
     labels ? selectingOnlyBy(labels, policy) : policy;
   const isInScope = (policy: CompiledPolicy): boolean =>
-    Boolean(policy.lookups || (scope.params && policy.paramKind)) || (scope.labels && dependsOnLabels(policy));
+    Boolean((scope.lookups && policy.lookups) || (scope.params && policy.paramKind)) ||
+    (scope.labels && dependsOnLabels(policy));
 
   const policies = {
     ...compiled,
@@ -127,10 +133,17 @@ function loadForTrial(
   return { set, mutationRules: boundRules({ validating: [], mutating: compiled.mutating.filter(isInScope) }) };
 }
 
-function engineWithout(namespace: UnknownNamespace | undefined, set: PolicySet): Engine {
+function engineWithout(
+  namespace: UnknownNamespace | undefined,
+  { readsKnownPart }: TrialScope,
+  set: PolicySet,
+): Engine {
+  const hide: typeof hideNamespace =
+    namespace && ((object) => (readsKnownPart ? knownPartOf(object, namespace.cause) : new CelError(namespace.cause)));
+
   return {
     admit(phase, request, facts, work) {
-      unreadableNamespace = namespace?.isAbsent && new CelError(namespace.cause);
+      hideNamespace = hide;
       return admit(set, phase, request, facts, work);
     },
   };
@@ -138,7 +151,9 @@ function engineWithout(namespace: UnknownNamespace | undefined, set: PolicySet):
 
 function withUnknownsAsErrors(slots: EvaluatedCode['slots'], evaluate: () => Evaluation): Evaluation {
   // The slot is null where the API server gives no namespace, as in match conditions.
-  if (unreadableNamespace && slots[NAMESPACE_SLOT]) Object.assign(slots, { [NAMESPACE_SLOT]: unreadableNamespace });
+  const namespace = slots[NAMESPACE_SLOT];
+  if (hideNamespace && isObject(namespace))
+    Object.assign(slots, { [NAMESPACE_SLOT]: hideNamespace(namespace as JsonObject) });
 
   try {
     return evaluate();

@@ -67,7 +67,8 @@ export async function* judgeAll(
   try {
     for await (const batch of batchesOf(targets)) {
       io.progress(`checked ${count} objects`);
-      while (count >= parallelism.after && threads.length < mostThreads) threads.push(startJudgeThread(setup, io));
+      while (batch.length > 0 && count >= parallelism.after && threads.length < mostThreads)
+        threads.push(startJudgeThread(setup, io));
       count += batch.length;
 
       const thread = threads.find((candidate) => candidate.pending() < PER_THREAD);

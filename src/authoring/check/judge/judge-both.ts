@@ -8,7 +8,7 @@ import { combinePhases } from '#authoring/simulate';
 import { stringifyJson } from '#engine/values';
 import { isSkipped, type ObjectResult, type ObjectToJudge, type SkippedInput } from '../results.ts';
 import { believingRealPods } from '../stored/real-pods.ts';
-import { judgeFor, type Setup } from './judge.ts';
+import { judgeFor, judgeWithRequests, type Setup } from './judge.ts';
 
 export interface BothResults {
   readonly was: ObjectResult;
@@ -59,25 +59,21 @@ function patchRecordingJudge(
   setup: Setup,
   note: (text: string) => void,
 ): (subject: ObjectToJudge | SkippedInput) => Promise<{ result: ObjectResult; patch: ReadonlyMap<string, string> }> {
-  // Both belong to the subject that is being judged, and are reset for the next.
-  let patch = new Map<string, string>();
-  let kind = '';
+  const judge = judgeFor(setup, note);
 
-  const judge = judgeFor(setup, note, {
-    watch(answer, dependent) {
-      if (answer.kind !== 'admission') return;
+  return async (subject) => {
+    const { result, requests } = await judgeWithRequests(judge, subject);
+    const kind = isSkipped(subject) ? '' : String(subject.object['kind']);
+    const patch = new Map<string, string>();
+    for (const { answer, dependent } of requests) {
+      if (answer.kind !== 'admission') continue;
 
       for (const operation of combinePhases(answer).patch) {
         // A creation and a restart can patch the same path.
         const key = `${dependent ?? kind} ${operation.path}`;
         patch.set(key, `${patch.get(key) ?? ''}${stringifyJson(operation)}`);
       }
-    },
-  });
-
-  return async (subject) => {
-    patch = new Map();
-    kind = isSkipped(subject) ? '' : String(subject.object['kind']);
-    return { result: await judge(subject), patch };
+    }
+    return { result, patch };
   };
 }

@@ -4,8 +4,7 @@
  * A *dependent* is an object that a controller would create for it, such as the ReplicaSet and the Pod of a Deployment.
  * A *stored* object was read from a cluster, and not from a file.
  */
-import { type Admission, couldMatch, createsAnew, dependentsOf, resourceOfObject } from '#authoring/simulate';
-import type { Undecided } from '#engine/policy';
+import { couldMatch, createsAnew, dependentsOf, resourceOfObject } from '#authoring/simulate';
 import { type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
 import { isBootstrapped, withGeneratedName } from '../drafts/violators.ts';
 import {
@@ -19,10 +18,10 @@ import {
   verdictOfFindings,
 } from '../results.ts';
 import { matchesRestart, restartOf } from '../stored/stored-requests.ts';
-import { type JudgeContext, quiet } from './context.ts';
+import { type JudgeContext, type JudgedRequest, quiet } from './context.ts';
 import type { RequestOrigin } from './decision-findings.ts';
 import { escapedRuleNotes } from './escaped-rules.ts';
-import { evaluateRequest, type RequestAnswer } from './evaluate-request.ts';
+import { evaluateAsGiven, evaluateRequest, type RequestAnswer } from './evaluate-request.ts';
 import { mergeFindings } from './merge-findings.ts';
 import { NO_OPERATOR_PODS, type OperatorPods, predictOperatorPods } from './operator-pods.ts';
 import { evaluateOwnRequest, type OwnRequest } from './own-request.ts';
@@ -39,6 +38,8 @@ import { explainingReference, findReferenced, withReferencedTemplate, workloadRe
  * - For a custom workload in a file, the creation of the Pods that its operator would probably make.
  */
 export async function judgeObject(given: ObjectToJudge, context: JudgeContext): Promise<ObjectResult> {
+  if (given.request) return judgeGivenRequest(given, given.request, context);
+
   const { place, resource } = given;
   const own = await evaluateOwnRequest(given, context);
   const { object, request, origin, answer: objectAnswer, creation } = own;
@@ -67,6 +68,13 @@ export async function judgeObject(given: ObjectToJudge, context: JudgeContext): 
   const operatorPods = await predict(given, own, referenced, context);
   const result = combineAnswers(given, { object, answers, creation, operatorPods }, context);
   return explainingReference(result, object, context.customWorkloads?.references ?? []);
+}
+
+/** Judges one request as it is described, without what controllers would do next. */
+async function judgeGivenRequest(given: ObjectToJudge, request: JsonObject, context: JudgeContext): Promise<Judged> {
+  const answer = await evaluateAsGiven(request, { isStored: false, isWriterUnknown: false }, context);
+  const evaluation = { object: given.object, creation: undefined, operatorPods: NO_OPERATOR_PODS };
+  return combineAnswers(given, { ...evaluation, answers: [answer] }, context);
 }
 
 /** Predicts what operators would make of a custom object, and notes the rules for Deployments that it escapes. */
@@ -170,8 +178,8 @@ async function evaluateRestart(
   context: JudgeContext,
 ): Promise<RequestAnswer> {
   // Hold the engine's answers back from `watch` until it is known whether the restart adds anything.
-  const heldBack: (Admission | Undecided)[] = [];
-  const answer = await evaluateRequest(request, origin, { ...context, watch: (verdict) => heldBack.push(verdict) });
+  const heldBack: JudgedRequest[] = [];
+  const answer = await evaluateRequest(request, origin, { ...context, watch: (judged) => heldBack.push(judged) });
 
   const isKnown = (finding: ObjectFinding): boolean =>
     created.findings.some(
@@ -182,7 +190,7 @@ async function evaluateRestart(
     .map((finding) => ({ ...finding, message: `on a restart: ${finding.message}` }));
 
   if (findings.length > 0 || answer.patch?.length)
-    for (const verdict of heldBack) context.watch?.(verdict, undefined, true);
+    for (const judged of heldBack) context.watch?.({ ...judged, isRestart: true });
   return { ...answer, findings };
 }
 

@@ -3,10 +3,11 @@
  * the objects that controllers would create for it, such as the ReplicaSet and the Pods of a Deployment.
  *
  * `judgeFor` is the entry point, and sets up the simulated cluster. judge-object.ts decides which requests an object
- * causes, and evaluate-request.ts evaluates one of them.
+ * causes, and evaluate-request.ts evaluates one of them. None of this does I/O or needs Node: `check`, the library and
+ * the playground all call it, and only present its result.
  */
 
-import { oneLine } from '#authoring/output';
+import { oneLine } from '#authoring/output/escape.ts';
 import {
   assumedCluster,
   boundRules,
@@ -32,16 +33,17 @@ import {
   skipped,
 } from '../results.ts';
 import { leftOutEngine } from '../stored/left-out-engine.ts';
-import type { CheckSurroundings, Targets } from '../targets.ts';
+import type { Targets } from '../targets.ts';
 import { namespaceSensitiveRules } from './assumed-namespace.ts';
 import { resultByRole } from './by-role.ts';
-import { type JudgeContext, type JudgeOptions, quiet } from './context.ts';
+import { type JudgeContext, type JudgedRequest, type JudgeOptions, quiet, type Watch } from './context.ts';
 import { clusterBeforeHook, withHookWarnings } from './early-hooks.ts';
 import { exceptedFinder } from './imported-exceptions.ts';
 import { judgeObject } from './judge-object.ts';
-import { type FileFacts, knownFacts, partlyKnownNamespaces } from './missing-facts.ts';
+import { COMMAND_ADVICE, type FileFacts, knownFacts } from './missing-facts.ts';
 import { partialAdmitter } from './not-checked.ts';
 import { isReadByPolicies } from './read-by-policies.ts';
+import type { CheckSurroundings } from './surroundings.ts';
 import { usualAdmitter } from './usual-admission.ts';
 
 export interface JudgePolicies {
@@ -56,7 +58,8 @@ export interface JudgePolicies {
   readonly withoutDetails?: boolean;
 }
 
-export type Judge = (subject: ObjectToJudge | SkippedInput) => Promise<ObjectResult>;
+/** Judges one object. `watch` gets each request that it causes. */
+export type Judge = (subject: ObjectToJudge | SkippedInput, watch?: Watch) => Promise<ObjectResult>;
 
 /**
  * Everything besides the object itself that its result depends on: the policies, the cluster and the user. It is sent
@@ -107,21 +110,20 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
     snapshot,
     objects,
     ofCluster: clusterObjects,
+    advice: options.advice ?? COMMAND_ADVICE,
   });
   const factsOfFiles = (snapshot: Snapshot): FactSource =>
     missingFacts ? knownFacts(filesWith(snapshot)) : filesWith(snapshot).assumed;
-  const canLackFacts = !facts && !options.hasOwnPolicies;
+  const files = facts ? undefined : filesWith(simulation.snapshot);
 
   const context: JudgeContext = {
     engine,
-    watch: options.watch,
     withoutDetails,
-    kinds: { ...simulation.kinds, onUnknownField },
+    kinds: { ...simulation.kinds, onUnknownField: options.onUnknownField ?? onUnknownField },
     facts: facts ? withImages(facts) : factsOfFiles(simulation.snapshot),
     missingFacts,
-    admitPartly:
-      missingFacts && partialAdmitter(compiled, engine, partlyKnownNamespaces(simulation.snapshot, clusterObjects)),
-    admitUsually: usualAdmitter(compiled, engine, canLackFacts ? filesWith(simulation.snapshot) : undefined),
+    admitPartly: missingFacts && partialAdmitter(compiled, engine, filesWith(simulation.snapshot)),
+    admitUsually: usualAdmitter(options.enginePolicies ?? compiled, engine, files),
     rules: boundRules(compiled),
     replicaSetRules: replicaSetRules(compiled),
     namespaceSensitiveRules: namespaceSensitiveRules(compiled),
@@ -134,11 +136,11 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
   };
 
   const admitByFilesAlone = usualAdmitter(compiled, engine, undefined);
-  const judgeAsDeployed: Judge = async (given) => {
+  const judgeAsDeployed: Judge = async (given, watch) => {
     const subject = isSkipped(given) ? given : withTargetNamespace(given, context);
     if (isSkipped(subject)) return subject;
 
-    const result = await judgeObject(subject, context);
+    const result = await judgeObject(subject, watch ? { ...context, watch } : context);
 
     // An early hook of Helm or Argo CD is judged a second time, without the objects that are created after it.
     const before = facts ? undefined : clusterBeforeHook(subject, simulation.snapshot);
@@ -148,11 +150,20 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
     return withHookWarnings(result, await judgeObject(subject, early));
   };
 
-  return async (given) => {
-    const result = resultByRole(await judgeAsDeployed(given), given.role);
+  return async (given, watch) => {
+    const result = resultByRole(await judgeAsDeployed(given, watch), given.role);
     const isFailingWarning = missingFacts === 'fail' && isSkipped(result) && result.severity === 'warning';
     return isFailingWarning ? { ...result, severity: 'unchecked' } : result;
   };
+}
+
+/** Judges one object, and also returns the requests behind its result. Each owner comes before its dependents. */
+export async function judgeWithRequests(
+  judge: Judge,
+  subject: ObjectToJudge | SkippedInput,
+): Promise<{ readonly result: ObjectResult; readonly requests: readonly JudgedRequest[] }> {
+  const requests: JudgedRequest[] = [];
+  return { result: await judge(subject, (request) => requests.push(request)), requests };
 }
 
 /** Judges the subjects one after the other, and returns their results in the same order. */
@@ -176,7 +187,7 @@ function withTargetNamespace(
   { kinds, rules, compiled }: JudgeContext,
 ): ObjectToJudge | SkippedInput {
   const { object, place, target } = subject;
-  if (subject.resource !== undefined) return subject;
+  if (subject.resource !== undefined || subject.request) return subject;
   const skip = (severity: SkippedInput['severity'], reason: string): SkippedInput =>
     skipped(severity, reason, place, formatObjectName(object));
 

@@ -5,8 +5,8 @@
  * trials of open-checks.ts.
  */
 
-import { shellCommand } from '#authoring/output';
-import { CONTEXT_KINDS, typeOf } from '#authoring/simulate';
+import { shellCommand } from '#authoring/output/escape.ts';
+import { assumedLookup, CONTEXT_KINDS, typeOf } from '#authoring/simulate';
 import { labelsOf, NAMESPACE_NAME, parseSelector, selectorText } from '#engine/kubernetes';
 import { type Fact, NO_FACTS, type ObjectNeed, type ParamNeed } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
@@ -17,6 +17,18 @@ import type { ListAnswer, UnknownFacts } from './open-checks.ts';
 /** The values of `--missing-facts`. Both report a policy as not checked, and `fail` also gives the exit code 3. */
 export const MISSING_FACTS = ['skip', 'fail'] as const;
 export type MissingFacts = (typeof MISSING_FACTS)[number];
+
+/** The words that tell a user what is missing. Each place that presents results has its own. */
+export interface FactAdvice {
+  /** Stands before the fact: `no file has`. */
+  readonly lacks: string;
+  /** Stands before `the output of` and a command: `give --cluster-objects`. */
+  readonly supply: string;
+  /** How to name the user of a request: `give --as`. */
+  readonly user: string;
+}
+
+export const COMMAND_ADVICE: FactAdvice = { lacks: 'no file has', supply: 'give --cluster-objects', user: 'give --as' };
 
 /** A fact that the files lack, and how the user can get it from the cluster. */
 interface FactGap {
@@ -61,14 +73,10 @@ function commandOf({ query }: FactGap): string {
 }
 
 /** Tells the user what is missing, and how to supply it. */
-function missingText(gap: FactGap): string {
+function missingText(gap: FactGap, { lacks, supply }: FactAdvice): string {
   // An empty List does not say which kind was listed, so passing it to `--cluster-objects` would not help.
   const ifEmpty = gap.isList ? '. If that lists nothing, only the cluster can check this policy' : '';
-  return `no file has ${gap.what}; give --cluster-objects the output of ${commandOf(gap)}${ifEmpty}`;
-}
-
-function missingFact(gap: FactGap): Fact<never> {
-  return { kind: 'unknown', message: missingText(gap) };
+  return `${lacks} ${gap.what}; ${supply} the output of ${commandOf(gap)}${ifEmpty}`;
 }
 
 /**
@@ -77,10 +85,11 @@ function missingFact(gap: FactGap): Fact<never> {
  * An apply keeps the labels that others have set, so an application's own Namespace does not show all of them. They
  * count as fully known only if `ofCluster` has the Namespace too, and the files drop none of its labels.
  */
-export function partlyKnownNamespaces(
-  snapshot: Snapshot,
-  ofCluster: readonly JsonObject[],
-): ReadonlyMap<string, UnknownNamespace> {
+export function partlyKnownNamespaces({
+  snapshot,
+  ofCluster,
+  advice,
+}: FileFacts): ReadonlyMap<string, UnknownNamespace> {
   const storedNamespaces = new Map(
     ofCluster
       .filter(({ kind }) => kind === 'Namespace')
@@ -96,7 +105,7 @@ export function partlyKnownNamespaces(
 
     const cause = stored
       ? `kubectl would remove ${removed.join(', ')} from the labels of the namespace ${name}, but Helm or Flux may not`
-      : `the namespace ${name} can have more labels than its manifest; give --cluster-objects the output of ${commandOf(namespaceGap(name))}`;
+      : `the namespace ${name} can have more labels than its manifest; ${advice.supply} the output of ${commandOf(namespaceGap(name))}`;
     partlyKnown.set(name, { labels, cause });
   }
   return partlyKnown;
@@ -112,7 +121,8 @@ function hasNoObjects(fact: Fact<readonly JsonObject[]> | undefined): boolean {
  * Only the objects of `--cluster-objects` make a list or the roles complete: a chart's own Ingress does not show that
  * the cluster has no other.
  */
-export function knownFacts({ assumed, snapshot, ofCluster }: FileFacts): FactSource {
+export function knownFacts({ assumed, snapshot, ofCluster, advice }: FileFacts): FactSource {
+  const missingFact = (gap: FactGap): Fact<never> => ({ kind: 'unknown', message: missingText(gap, advice) });
   const hasNamespace = (name: string): boolean => snapshot.namespaces?.has(name) === true;
   const hasRoles = ofCluster.some((object) => CONTEXT_KINDS.access.some((kind) => kind === typeOf(object)));
   const isIncomplete = incompleteLists(ofCluster);
@@ -153,58 +163,78 @@ export interface FileFacts {
   readonly objects: readonly JsonObject[];
   /** Those of `--cluster-objects`. */
   readonly ofCluster: readonly JsonObject[];
+  readonly advice: FactAdvice;
 }
 
 /** Returns a function that gives what the files lack for one request, by the name of its namespace. */
-export function unknownFactsOf({
-  assumed,
-  snapshot,
-  objects,
-  ofCluster,
-}: FileFacts): (namespace: string) => UnknownFacts {
+export function unknownFactsOf(files: FileFacts): (namespace: string) => UnknownFacts {
+  const { snapshot, objects, ofCluster, advice } = files;
   const isIncomplete = incompleteLists(ofCluster);
   // Only a cluster gives an object a uid, so such a Namespace has all of its labels, whichever file it is in.
   const stored = objects.filter((object) => stringAt(object, 'metadata', 'uid') !== '');
-  const partlyKnown = partlyKnownNamespaces(snapshot, [...stored, ...ofCluster]);
+  const partlyKnown = partlyKnownNamespaces({ ...files, ofCluster: [...stored, ...ofCluster] });
   const unknownNamespace = (name: string): UnknownNamespace | undefined =>
     snapshot.namespaces?.has(name)
       ? partlyKnown.get(name)
-      : { labels: [NAMESPACE_NAME], cause: missingText(namespaceGap(name)), isAbsent: true };
+      : { labels: [NAMESPACE_NAME], cause: missingText(namespaceGap(name), advice), isAbsent: true };
 
   return (namespace) => {
     const causes = new Set<string>();
-    let hasOpenList = false;
+    const asked = { lacksParams: false, lacksObjects: false, hasOpenList: false };
     const unknown = (need: ParamNeed | ObjectNeed): Fact<never> => {
-      const message = missingText(objectGap(need));
+      const message = missingText(objectGap(need), advice);
       causes.add(message);
       return { kind: 'unknown', message };
     };
 
-    const source = (lists: ListAnswer): FactSource => ({
-      ...assumed,
-      async answer(needs, request) {
-        const facts = await assumed.answer(needs, request);
-        const params = new Map(facts.params);
-        const found = new Map(facts.objects);
+    /** Without `lists`, it answers as the files do, and only notes what they lack. */
+    const source = (lists?: ListAnswer): FactSource =>
+      revisedFacts(files, {
+        param(need, fact) {
+          if (!hasNoObjects(fact)) return fact;
+          asked.lacksParams = true;
+          return lists ? unknown(need) : fact;
+        },
+        lookup(need, fact) {
+          if (need.verb === 'get' && hasNoObjects(fact)) {
+            asked.lacksObjects = true;
+            return lists ? unknown(need) : fact;
+          }
+          if (!isIncomplete(need)) return fact;
 
-        for (const need of needs.params) if (hasNoObjects(params.get(need.key))) params.set(need.key, unknown(need));
-        for (const need of needs.objects ?? []) {
-          if (need.verb === 'get' && hasNoObjects(found.get(need.key))) found.set(need.key, unknown(need));
-          if (!isIncomplete(need)) continue;
+          asked.hasOpenList = true;
+          if (lists === 'unknown') return unknown(need);
+          return lists === 'empty' ? { kind: 'found', value: [] } : fact;
+        },
+      });
 
-          hasOpenList = true;
-          if (lists !== 'files') found.set(need.key, lists === 'empty' ? { kind: 'found', value: [] } : unknown(need));
-        }
-        return { ...facts, params, objects: found };
-      },
-    });
+    return { namespace: namespace === '' ? undefined : unknownNamespace(namespace), source, causes, asked };
+  };
+}
 
-    return {
-      namespace: namespace === '' ? undefined : unknownNamespace(namespace),
-      source,
-      causes,
-      hasOpenList: () => hasOpenList,
-    };
+type ObjectsFact = Fact<readonly JsonObject[]> | undefined;
+
+/** Each function gets the answer of the files, and returns the one that the engine gets. */
+interface Revision {
+  param(need: ParamNeed, fact: ObjectsFact): ObjectsFact;
+  lookup(need: ObjectNeed, fact: ObjectsFact): ObjectsFact;
+}
+
+function revisedFacts({ assumed, snapshot }: FileFacts, revise: Revision): FactSource {
+  return {
+    images: assumed.images,
+    atHand: (name) => ({
+      ...(assumed.atHand?.(name) ?? NO_FACTS),
+      findObjects: (need) => revise.lookup(need, assumedLookup(snapshot, need)),
+    }),
+    async answer(needs, request) {
+      const facts = await assumed.answer(needs, request);
+      const params = needs.params.flatMap((need) => {
+        const fact = revise.param(need, facts.params.get(need.key));
+        return fact ? [[need.key, fact] as const] : [];
+      });
+      return { ...facts, params: new Map(params) };
+    },
   };
 }
 
@@ -219,41 +249,21 @@ function incompleteLists(ofCluster: readonly JsonObject[]): (need: ObjectNeed) =
   return ({ verb, kind, namespace = '' }) => verb === 'list' && !complete.has(`${kind} ${namespace}`);
 }
 
-/** What the usual evaluation of one request has asked of the files. */
-export interface AskedFacts {
-  /** Gives the same answers as the wrapped source. */
-  readonly facts: FactSource;
-  /** Whether it has asked for a param that no file has. */
-  lacksParams(): boolean;
-  /** Whether it has looked up other objects. */
-  hasLookedUp(): boolean;
-  /** Says what to supply if it has asked the authorizer, and no file has roles. */
-  hints(): readonly string[];
-}
-
-export function recordAskedFacts(assumed: FactSource): AskedFacts {
-  let lacksParams = false;
-  let hasLookedUp = false;
-  // Without any role among the files, `assumed` rejects a question to the authorizer.
+/** Wraps a source. `hints` says what to supply if a policy has asked the authorizer, and no file has roles. */
+export function watchingAccess(
+  source: FactSource,
+  advice: FactAdvice,
+): { facts: FactSource; hints(): readonly string[] } {
+  // Without any role among the files, the source rejects a question to the authorizer.
   let hasOpenAccessCheck = false;
 
-  return {
-    facts: {
-      ...assumed,
-      async answer(needs, request) {
-        hasOpenAccessCheck = needs.access.length > 0;
-        const facts = await assumed.answer(needs, request);
-        hasOpenAccessCheck = needs.access.some(({ key }) => facts.access.get(key)?.kind !== 'found');
-        hasLookedUp ||= Boolean(needs.objects);
-        lacksParams ||= needs.params.some(({ key }) => hasNoObjects(facts.params.get(key)));
-        return facts;
-      },
-    },
-    lacksParams: () => lacksParams,
-    hasLookedUp: () => hasLookedUp,
-    hints: () =>
-      hasOpenAccessCheck
-        ? [`a policy asks the authorizer: add the output of ${commandOf(ACCESS_GAP)} to the files, and give --as`]
-        : [],
+  const answer: FactSource['answer'] = async (needs, request) => {
+    hasOpenAccessCheck = needs.access.length > 0;
+    const facts = await source.answer(needs, request);
+    hasOpenAccessCheck = needs.access.some(({ key }) => facts.access.get(key)?.kind !== 'found');
+    return facts;
   };
+  const hint = (): string =>
+    `a policy asks the authorizer: ${advice.supply} the output of ${commandOf(ACCESS_GAP)}, and ${advice.user}`;
+  return { facts: { ...source, answer }, hints: () => (hasOpenAccessCheck ? [hint()] : []) };
 }

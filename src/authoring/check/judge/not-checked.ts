@@ -10,10 +10,10 @@ import { type Engine, loadEngine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
 import type { ObjectFinding } from '../results.ts';
 import { admitAndCheckPatch } from './checked-admission.ts';
-import type { UnknownNamespace } from './fact-trial.ts';
-import type { MissingFacts } from './missing-facts.ts';
+import { type FileFacts, type MissingFacts, partlyKnownNamespaces } from './missing-facts.ts';
 import { couldSatisfy, type ValidatedRequest } from './mutation-reach.ts';
-import { dependsOnLabels, selectingOnlyBy } from './namespace-selectors.ts';
+import { dependsOnLabels, namespaceOfRequest, selectingOnlyBy } from './namespace-selectors.ts';
+import { type OpenCheck, overlaps, unknownReadFinder } from './open-checks.ts';
 import type { RequestFinding } from './undecided-findings.ts';
 
 /** An admission that went on without the bindings that lack a fact, and what it left out. */
@@ -21,6 +21,8 @@ export interface PartialAdmission extends ValidatedRequest {
   readonly result: Admission | Undecided;
   /** The findings for what could not be checked. Each has the action `NotChecked`. */
   readonly gaps: readonly RequestFinding[];
+  /** The checks that read more of the namespace than its manifest has. What `result` says about them is a guess. */
+  readonly open: readonly OpenCheck[];
   /** The names of the mutating policies that did not run. */
   readonly skippedMutations: readonly string[];
 }
@@ -35,16 +37,14 @@ const CACHED_ENGINES = 16;
  *
  * A binding may lack only the namespace's labels, to know whether it applies. So the object is validated a second time,
  * with namespace selectors reduced to the labels that are known. If it passes then, the missing labels do not matter,
- * and the binding gets no finding. `namespaces` has those whose labels are known only in part, by name.
+ * and the binding gets no finding.
  *
  * For example, a binding selects namespaces with `env: prod`, and the labels of the object's namespace are unknown. A
  * compliant object gets no finding. A violator gets "not checked: <cause>. If the policy applies: <message>".
  */
-export function partialAdmitter(
-  compiled: CompiledPolicies,
-  engine: Engine,
-  namespaces: ReadonlyMap<string, UnknownNamespace>,
-): AdmitPartly {
+export function partialAdmitter(compiled: CompiledPolicies, engine: Engine, files: FileFacts): AdmitPartly {
+  const namespaces = partlyKnownNamespaces(files);
+  const findUnknownReads = unknownReadFinder(compiled);
   const cachedEngine = memo<Engine>(CACHED_ENGINES);
   const engineSelectingBy = (labels: readonly string[]): Engine =>
     cachedEngine(String(labels), () => {
@@ -60,10 +60,15 @@ export function partialAdmitter(
 
     // The object after the mutations that could run. The second validation starts from it, and does not mutate again.
     const object = result.kind === 'undecided' ? null : (result.validated ?? null);
+    const namespace = namespaces.get(namespaceOfRequest(request));
+    const open =
+      namespace && result.kind === 'admission' ? await findUnknownReads(request, result, facts, namespace) : [];
+    const openMutations = compiled.mutating.filter(({ name }) => open.some(overlaps({ policy: name })));
     const partial: PartialAdmission = {
       result,
+      open,
       gaps: skipped.mutate.map((binding) => notCheckedFinding(binding.policy, binding.cause.message)),
-      skippedMutations: skipped.mutate.map(({ policy }) => policy),
+      skippedMutations: [...skipped.mutate.map(({ policy }) => policy), ...openMutations.map(({ name }) => name)],
       isCreation: request.operation === 'CREATE',
       object,
     };
@@ -91,7 +96,9 @@ export function partialAdmitter(
 
     // A binding that objects only in the trial did not select the namespace, but might with the cluster's labels.
     const reported = [...skipped.validate, ...result.outcome.decisions];
-    const unreported = objections.filter((objection) => !reported.some(isSameBinding(objection)));
+    const unreported = objections.filter(
+      (objection) => !reported.some(isSameBinding(objection)) && !open.some(overlaps(objection)),
+    );
     const ofUnselected = partlyKnown
       ? unreported.map((objection) => notCheckedFinding(objection.policy, partlyKnown.cause, objection))
       : [];
@@ -109,6 +116,11 @@ function isSameBinding({ policy, binding }: Skipped | Decision): (other: Skipped
 export function notCheckedFinding(policy: string, cause: string, objection?: Decision): RequestFinding {
   const condition = objection ? `. If the policy applies: ${objection.detail ?? objection.message}` : '';
   return { policy, action: 'NotChecked', message: `not checked: ${cause}${condition}` };
+}
+
+/** Returns the `cause` of a finding of `notCheckedFinding`, and `undefined` for any other finding. */
+export function causeOfNotChecked({ message }: RequestFinding): string | undefined {
+  return /^not checked: (.*?)(?:\. If the policy applies: .*)?$/s.exec(message)?.[1];
 }
 
 /**

@@ -56,6 +56,7 @@ async function judgeOperatorPods(
     ...context,
     // A template can have fields that a Pod lacks, such as Knative's `containerConcurrency`.
     kinds: quiet(context).kinds,
+    watch: (request) => context.watch?.({ ...request, isPrediction: true }),
     // `fail` would turn what is not checked into a failure.
     missingFacts: context.missingFacts && 'skip',
   };

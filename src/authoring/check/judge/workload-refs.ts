@@ -2,7 +2,6 @@
  * A Rollout of Argo can take its Pod template from another object, which it names in `workloadRef`. This finds that
  * object among the checked files, and builds the Rollout as its controller sees it.
  */
-import { sep } from 'node:path';
 import { typeOf } from '#authoring/simulate';
 import { findTemplateKind } from '#engine/kubernetes';
 import { editAt, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
@@ -46,7 +45,7 @@ function namespaceOf(object: JsonObject): string {
 function nearness(subject: ObjectToJudge, other: ObjectToJudge): number {
   // An empty part ends the folder, so that a file in the same folder is nearer than one in a subfolder.
   const partsOf = ({ place }: ObjectToJudge): readonly string[] =>
-    (place?.kustomization ?? place?.file)?.split(sep).toSpliced(-1, 0, '') ?? [];
+    (place?.kustomization ?? place?.file)?.split(/[\\/]/).toSpliced(-1, 0, '') ?? [];
   const [parts, otherParts] = [partsOf(subject), partsOf(other)];
 
   const differing = parts.findIndex((part, index) => part !== otherParts[index]);

@@ -1,6 +1,7 @@
 /** Prints how to correct the expressions whose evaluation has failed. */
-import { type EvaluationError, findErrorHints } from '#authoring/lint';
+import { findErrorHints } from '#authoring/lint';
 import { type Io, printDiagnostics } from '#authoring/output';
+import type { EvaluationError } from '#authoring/simulate';
 import type { JudgePolicies } from '../judge/judge.ts';
 import { isSkipped, type ObjectResult } from '../results.ts';
 

@@ -7,12 +7,12 @@ import { writeYaml } from '#compiler/manifest';
 import { constantString, type Expr } from '#engine/cel';
 import { editAt, type JsonObject, once, stringAt, withBareNumbers } from '#engine/values';
 import { assumptionNote } from '../judge/assumed-namespace.ts';
-import { type JudgePolicies, judgeFor, type Setup, setupFor } from '../judge/judge.ts';
+import type { JudgedRequest } from '../judge/context.ts';
+import { type JudgePolicies, judgeFor, judgeWithRequests, type Setup, setupFor } from '../judge/judge.ts';
 import {
   exitCodeFor,
   isSkipped,
   type Judged,
-  type ObjectResult,
   type ObjectToJudge,
   type Previous,
   type ResultStatus,
@@ -35,22 +35,16 @@ export async function printManifests(targets: Targets, policies: JudgePolicies, 
   const setup = await setupFor(targets, policies);
   const defaulting = defaultingOf(setup);
 
-  // The judge reports each request of a subject here. Those of the objects that controllers would create are ignored.
-  const admissions: Admission[] = [];
-  const judge = judgeFor(setup, io.err, {
-    watch(answer, dependent) {
-      if (answer.kind === 'admission' && dependent === undefined) admissions.push(answer);
-    },
-  });
+  const judge = judgeFor(setup, io.err);
 
   // The output gets applied, so judge a manifest as deployed even if the kustomization beside it does not use it.
   // Unused patches are still left out.
-  const judgeAsApplied = async (subject: ObjectToJudge | SkippedInput): Promise<ObjectResult> => {
-    if (isSkipped(subject) || !subject.role || subject.role === 'upgrade') return judge(subject);
+  const judgeAsApplied = async (subject: ObjectToJudge | SkippedInput) => {
+    if (isSkipped(subject) || !subject.role || subject.role === 'upgrade') return judgeWithRequests(judge, subject);
 
     const { role: _, ...applied } = subject;
-    const result = await judge(applied);
-    return isSkipped(result) ? judge(subject) : result;
+    const judged = await judgeWithRequests(judge, applied);
+    return isSkipped(judged.result) ? judgeWithRequests(judge, subject) : judged;
   };
 
   const admitSilently = silentAdmitter(setup);
@@ -61,16 +55,16 @@ export async function printManifests(targets: Targets, policies: JudgePolicies, 
   const manifests: JsonObject[] = [];
 
   for await (const subject of targets.subjects()) {
-    const result = await judgeAsApplied(subject);
+    const { result, requests } = await judgeAsApplied(subject);
     reporter.add([result]);
     assumptions.add(result);
     errors.add(result);
     statuses.add(resultStatus(result));
 
-    // Empty the list for the next subject. What a chart renders only on an upgrade is judged, but not printed.
-    const admission = admissions.splice(0).pop();
+    // What a chart renders only on an upgrade is judged, but not printed.
     if (isSkipped(subject) || isSkipped(result) || subject.role === 'upgrade') continue;
 
+    const admission = ownAdmission(requests);
     const { before, after } = subject.previous
       ? await changeOfUpdate(subject, subject.previous, admission, admitSilently)
       : changeIn(admission);
@@ -104,19 +98,18 @@ function changeIn(admission: Admission | undefined): ObjectChange {
 
 /** Returns a function that admits an object only to see what mutations do. Its result is not reported. */
 function silentAdmitter(setup: Setup): Admitter {
-  const admissions: Admission[] = [];
-  const judge = once(() =>
-    judgeFor(setup, () => undefined, {
-      watch(answer, dependent) {
-        if (answer.kind === 'admission' && dependent === undefined) admissions.push(answer);
-      },
-    }),
-  );
+  const judge = once(() => judgeFor(setup, () => undefined));
 
   return async (subject) => {
-    if (setup.compiled.mutating.length > 0) await judge()(subject);
-    return admissions.splice(0).pop();
+    if (setup.compiled.mutating.length === 0) return undefined;
+    return ownAdmission((await judgeWithRequests(judge(), subject)).requests);
   };
+}
+
+/** Returns the admission of the object itself, and not of one that a controller would create. */
+function ownAdmission(requests: readonly JudgedRequest[]): Admission | undefined {
+  const { answer } = requests.findLast(({ dependent }) => dependent === undefined) ?? {};
+  return answer?.kind === 'admission' ? answer : undefined;
 }
 
 /**

@@ -6,7 +6,7 @@ import { InputError } from '#engine/diagnostics';
 import { apiVersionOf, BUILTIN_RESOURCES, groupResourceText, type NamedRule } from '#engine/kubernetes';
 import { editAt, type JsonObject, valueAt } from '#engine/values';
 import type { ObjectToJudge } from '../results.ts';
-import { representatives } from './workloads.ts';
+import { representatives } from './representatives.ts';
 
 export interface ClusterScope {
   /** The one namespace to read. Without it, all namespaces and the cluster-scoped objects are read. */

@@ -67,6 +67,7 @@ it('--outage lists what complies only through a patch, and neither violators nor
     1,
     {
       checked: 3,
+      notChecked: [],
       refusals: [
         {
           name: 'Pod shop/patched',
@@ -202,4 +203,118 @@ it.each([
 
   const { out } = await run(['check', '-', '-C', folder, '--cluster', 'prod', '--outage', '-o', 'json'], [pod('web')]);
   expect(JSON.parse(out).refusals).toMatchObject([{ name: 'Pod shop/web', fix: expect.stringMatching(fix) }]);
+});
+
+const STATEFUL_SET = {
+  apiVersion: 'apps/v1',
+  kind: 'StatefulSet',
+  metadata: { name: 'db', namespace: 'shop' },
+  spec: {
+    selector: { matchLabels: { app: 'db' } },
+    template: { metadata: { labels: { app: 'db' } }, spec: pod('db').spec },
+  },
+};
+const ofApps = (resource, operations) => ({
+  matchConstraints: {
+    resourceRules: [{ apiGroups: ['apps'], apiVersions: ['v1'], operations, resources: [resource] }],
+  },
+});
+const ofPods = (resource, operations) => ({ matchConstraints: { resourceRules: [{ ...rule(resource), operations }] } });
+/** The first line of each row, and the summary. */
+const headings = (out) =>
+  out
+    .trimEnd()
+    .split('\n')
+    .filter((line) => !line.startsWith(' '));
+
+it.each([
+  ['admits', READS_FACTS, ['it', 'its Pods']],
+  ['denies', `!${READS_FACTS}`, []],
+])('--outage lists an object and its Pods separately, if the function %s the object', async (_, expression, parts) => {
+  const folder = await folderWith([
+    ...policy('facts', expression, ofApps('statefulsets', ['CREATE'])),
+    ...addsTeam(`!(${HAS_TEAM})`),
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } },
+  ]);
+  const { out } = await run(['check', '-', '-f', folder, '--cluster-objects', folder, '--outage'], [STATEFUL_SET]);
+  expect(headings(out)).toEqual([
+    ...parts.map((part) => `StatefulSet shop/db: an outage refuses ${part}`),
+    `an outage refuses ${Math.min(parts.length, 1)} of 1 objects though the function admits them`,
+  ]);
+});
+
+it('--outage does not guess whether a mutation selects the namespace', async () => {
+  const inProd = { matchResources: { namespaceSelector: { matchLabels: { env: 'prod' } } } };
+  const folder = await folderWith(alwaysSent('for-prod', {}, inProd));
+  const check = (...labels) =>
+    run(
+      ['check', '-', '-f', folder, '--outage'],
+      [
+        ...labels.map((env) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels: { env } } })),
+        pod('web'),
+      ],
+    );
+
+  expect(await check()).toMatchObject({
+    code: 3,
+    out: expect.stringMatching(
+      /^Pod shop\/web: not checked .*\n.*`kubectl get namespace shop -o yaml`\n.*refuses 0 of 1 .*; 1 not checked\n$/,
+    ),
+  });
+  expect([(await check('prod')).code, (await check('dev')).code]).toEqual([1, 0]);
+});
+
+const checkCluster = async (policies, objects) =>
+  runPostern(['check', '--context', 'prod', '-f', await folderWith(policies), '--outage'], {
+    env: { PATH: await fakeKubectl(await folderWith([]), { prod: { objects } }) },
+  });
+
+it.each([
+  ['Pod shop/web', 'eviction', ofPods('pods/eviction', ['CREATE'])],
+  ['Pod shop/web', 'deletion', ofPods('pods', ['DELETE'])],
+  ['Deployment shop/db', 'scaling', ofApps('deployments/scale', ['UPDATE'])],
+])('--outage of a cluster finds that it refuses for %s its %s', async (name, action, spec) => {
+  const objects = [pod('web'), { ...STATEFUL_SET, kind: 'Deployment' }];
+  const { code, out } = await checkCluster(policy('facts', 'namespaceObject != null', spec), objects);
+  expect([code, ...headings(out).slice(0, -1)]).toEqual([1, `${name}: an outage refuses its ${action}`]);
+});
+
+it.each([
+  ['an operator', { apiVersion: 'db.example.com/v1', kind: 'Database' }, [], 3],
+  ['a ReplicaSet, whose template is judged', { apiVersion: 'apps/v1', kind: 'ReplicaSet' }, [], 0],
+  ['its Node', { apiVersion: 'v1', kind: 'Node' }, [], 0],
+  [
+    'an operator, with an exception',
+    { apiVersion: 'db.example.com/v1', kind: 'Database' },
+    [exception('e', { mutations: ['add-team'], namespaces: ['shop'], expires: '2099-01-01' })],
+    0,
+  ],
+])(
+  '--outage names a Pod that may be patched only if its original is unknown: that of %s',
+  async (_, owner, more, exit) => {
+    const patched = pod('web', { team: 'a' });
+    patched.metadata.ownerReferences = [{ ...owner, name: 'orders', uid: '1', controller: true }];
+    const { code, out } = await checkCluster([...addsTeam(`!(${HAS_TEAM})`), ...more], [patched]);
+    expect([code, out.includes('it may have a patch of add-team')]).toEqual([exit, exit === 3]);
+  },
+);
+
+it.each([
+  [{ out: 'out' }, {}, 0],
+  [{ out: 'out' }, { context: 'prod' }, 1],
+  [{ out: 'out' }, { failClosedWithoutProof: true }, 1],
+  [{}, {}, 1],
+])('--outage takes a cluster for closed unless no sync can close it: %j, %j', async (project, settings, exit) => {
+  const folder = await folderWith(addsTeam(`!(${HAS_TEAM})`));
+  const clusters = { prod: { kubernetes: '1.36', ...settings } };
+  await writeFile(
+    join(folder, 'postern.yaml'),
+    JSON.stringify({ store: 'store', policies: ['policy.yaml'], clusters, ...project }),
+  );
+
+  const { code, err } = await runPostern(['check', '-', '-C', folder, '--cluster', 'prod', '--outage'], {
+    stdin: yaml([pod('web')]),
+    env: { PATH: await fakeKubectl(await folderWith([]), { other: {} }) },
+  });
+  expect([code, err.includes('no sync can close')]).toEqual([exit, exit === 0]);
 });

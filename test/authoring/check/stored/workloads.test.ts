@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { representatives, workloadOf, workloadText } from '#authoring/check/stored/workloads.ts';
+import { representatives } from '#authoring/check/stored/representatives.ts';
+import { workloadOf, workloadText } from '#authoring/check/stored/workloads.ts';
 import { deployment, ownedBy, replica } from '../stored.ts';
 
 const owned = (kind, name, owner, more = {}) => ({

@@ -1,13 +1,13 @@
 /**
  * Says why an *outage*, a time in which the function does not answer, refuses an object that the function admits, and
- * what to do about it. outage.ts finds such objects, and collects the `RefusalEvidence` by judging them in other ways.
+ * what to do about it. find-refusals.ts finds such objects, and evidence.ts collects the `RefusalEvidence`.
  */
 import { someOf } from '#authoring/output';
 import { compileExpression } from '#compiler/compile';
 import { UNFILTERED_PREFIX } from '#compiler/prefilter';
 import { outageInPhase, type Routing } from '#compiler/webhook';
 import type { CompiledMutatingPolicy, CompiledPolicies, Phase } from '#engine/policy';
-import type { ObjectFinding } from './results.ts';
+import type { ObjectFinding } from '../results.ts';
 
 export interface Cause {
   readonly reason: string;
