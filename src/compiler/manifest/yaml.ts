@@ -70,8 +70,16 @@ function readOne({ text, offset, json }: DocumentText, source: Source): YamlFile
 }
 
 function unreadable(message: string, span: Span): YamlFile {
-  return { documents: [], diagnostics: [{ severity: 'error', code: 'yaml-syntax', message, span }] };
+  const { text } = span.source;
+  const line = text.slice(text.lastIndexOf('\n', span.start - 1) + 1).split('\n', 1)[0] ?? '';
+  const help = COLON_IN_PLAIN_VALUE.test(line) && {
+    help: 'put the value in quotes, because YAML reads its `: ` as the end of a key',
+  };
+  return { documents: [], diagnostics: [{ severity: 'error', code: 'yaml-syntax', message, span, ...help }] };
 }
+
+/** A line like `expression: a ? b : c`. */
+const COLON_IN_PLAIN_VALUE = /^[ -]*[\w./-]+: +[^\s"'[{|>#][^#]*:(?:\s|$)/;
 
 /** Words a remark. `span` is the place of its node. */
 export function explainRemark({ code, node }: Remark, span: Span): Diagnostic | readonly Diagnostic[] {
