@@ -14,7 +14,7 @@ export { reportPage } from './page.ts';
 export type { PatchSummary, WorkloadPatches } from './patch-summary.ts';
 export { prometheusText } from './prometheus.ts';
 export { countByAction, countRequests, type RequestCount } from './request-count.ts';
-export { countExceptedApart, type ShownAction, type ShownCount, showAction } from './shown-action.ts';
+export { countExceptedApart, countOnce, type ShownAction, type ShownCount, showAction } from './shown-action.ts';
 export {
   type FilteredAudit,
   type PolicyInfo,

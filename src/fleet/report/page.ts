@@ -68,7 +68,7 @@ export function reportPage(
 <body>
 <header>
 <h1>What the policies objected to</h1>
-<p>${days.from} to ${days.to} (UTC): ${groupedPlural(reviews, 'request')} in ${groupedPlural(clusters.length, 'cluster')}</p>
+<p>${days.from} to ${days.to} (UTC): ${groupedPlural(reviews, 'webhook call')} in ${groupedPlural(clusters.length, 'cluster')}</p>
 </header>
 <main>
 <dl class="sums">${sums}</dl>
@@ -106,8 +106,8 @@ function columns(byDay: readonly ShownCount[], { from, to }: Days): Markup {
   const most = Math.max(1, ...byDay.map(({ actions }) => total(actions)));
   const step = Math.ceil(names.length / 8);
   return html`<div class="days">${names.map((name, index) => {
-    const { actions } = counts.get(name) ?? {};
-    const sum = actions ? total(actions) : 0;
+    const { actions, requests } = counts.get(name) ?? {};
+    const sum = requests?.count ?? 0;
     // From the last day back, so that it has its label.
     const label = (names.length - 1 - index) % step === 0 ? name.slice(5) : '';
     return html`<div title="${describe(name, counts.get(name))}"><b>${step === 1 && sum > 0 ? sum : ''}</b>${bar(actions, most, true)}<span>${label}</span></div>`;
@@ -119,7 +119,7 @@ function bars(title: string, counts: readonly ShownCount[], nameless: string): M
   const most = Math.max(1, ...shown.map(({ actions }) => total(actions)));
   const rows = shown.map(
     (row) =>
-      html`<li title="${describe(row.name || nameless, row)}"><span>${row.name || nameless}</span>${bar(row.actions, most, false)}<b>${total(row.actions)}${row.countsViolations ? ' violations' : ''}</b></li>`,
+      html`<li title="${describe(row.name || nameless, row)}"><span>${row.name || nameless}</span>${bar(row.actions, most, false)}<b>${row.requests.count}${row.requests.countsViolations ? ' violations' : ''}</b></li>`,
   );
   const more = counts.length > shown.length ? html`<p>and ${counts.length - shown.length} more</p>` : '';
   return html`<section><h2>${title}</h2>${rows.length === 0 ? html`<p>None.</p>` : html`<ul class="bars">${rows}</ul>`}${more}</section>`;
@@ -142,7 +142,8 @@ function bar(actions: ShownActions | undefined, most: number, isUpright: boolean
 }
 
 function describe(name: string, row: ShownCount | undefined): string {
-  const { actions, countsViolations } = row ?? {};
+  const { actions } = row ?? {};
+  const countsViolations = row?.countsViolations ?? row?.requests.countsViolations;
   const parts = RESULTS.flatMap(([result, count]) =>
     actions && count(actions) > 0 ? [`${count(actions)} ${result}`] : [],
   );

@@ -61,6 +61,6 @@ function requestsForOneObject(records: readonly Recorded[]): number | undefined 
   return sumOf(series);
 }
 
-function sumOf(records: readonly Pick<Violation, 'count'>[]): number {
+export function sumOf(records: readonly Pick<Violation, 'count'>[]): number {
   return records.reduce((sum, { count }) => sum + count, 0);
 }

@@ -2,7 +2,7 @@
 import { notedExceptions } from '#engine/policy';
 import { groupBy } from '#engine/values';
 import type { Violation } from '#runtime/bundle';
-import { countByAction } from './request-count.ts';
+import { countByAction, countRequests, type RequestCount, sumOf } from './request-count.ts';
 import { ACTIONS, type Count, type ObjectViolation, type Summary } from './summary.ts';
 
 export type ShownAction = Violation['action'] | 'Excepted';
@@ -10,6 +10,12 @@ export type ShownActions = Readonly<Record<ShownAction, number>>;
 
 export interface ShownCount extends Count {
   readonly actions: ShownActions;
+  readonly requests: RequestTotal;
+}
+
+export interface RequestTotal extends RequestCount {
+  /** Those of `count` that were denied, failed or were undecided. */
+  readonly refused: number;
 }
 
 /** Returns the action of a record, or `Excepted`. A message can imitate an exception's note, so a denial stays one. */
@@ -20,7 +26,16 @@ export function showAction({ action, message }: Pick<Violation, 'action' | 'mess
 
 /** Counts requests by the action that is shown for them. */
 export function countShown(violations: readonly ObjectViolation[]): Omit<ShownCount, 'name'> {
-  return countByAction(violations, [...ACTIONS, 'Excepted'], showAction);
+  return { ...countByAction(violations, [...ACTIONS, 'Excepted'], showAction), requests: countOnce(violations) };
+}
+
+/** Counts each request once, also if it has several actions, such as a warning and a denial. */
+export function countOnce(violations: readonly ObjectViolation[]): RequestTotal {
+  const refusals = violations.filter(({ action }) => action !== 'Warn' && action !== 'Audit');
+  const [all, refused] = [countRequests(violations), countRequests(refusals)];
+  if (all.countsViolations || refused.countsViolations)
+    return { count: sumOf(violations), refused: sumOf(refusals), countsViolations: true };
+  return { count: all.count, refused: refused.count };
 }
 
 /** Returns the counts of a summary with the excepted requests apart. JSON keeps those in `Warn` and `Audit`. */

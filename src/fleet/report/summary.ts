@@ -28,6 +28,7 @@ export interface ClusterViolations extends PolicyVersions {
 
 export interface Summary {
   readonly clusters: readonly string[];
+  /** Calls of webhooks. One request can cause several, and the records have no id that joins them. */
   readonly reviews: number;
   /** Violations that the function could not keep. */
   readonly dropped: number;

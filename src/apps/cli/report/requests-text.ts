@@ -20,7 +20,7 @@ const MOST_OBJECTS = 5;
 export function printRequests(summary: Summary, period: string, io: Io): void {
   const { clusters, reviews, dropped, unreadable, unmatched } = summary;
   const { policies, byNamespace, byCluster, byDay } = countExceptedApart(summary);
-  io.out(`${period}: ${plural(reviews, 'request')} in ${plural(clusters.length, 'cluster')}\n`);
+  io.out(`${period}: ${plural(reviews, 'webhook call')} in ${plural(clusters.length, 'cluster')}\n`);
   if (policies.length === 0) io.out('\nno violations are recorded\n');
   else {
     printCounts('POLICY', policies, io);

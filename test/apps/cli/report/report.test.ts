@@ -83,7 +83,7 @@ async function report(...flags: readonly string[]): Promise<string> {
 }
 
 test('counts by policy, who would be hit by Deny, and what never matched', async () => {
-  expect(await report()).toBe(`2026-11-23 to 2026-11-30 (UTC): 20 requests in 1 cluster
+  expect(await report()).toBe(`2026-11-23 to 2026-11-30 (UTC): 20 webhook calls in 1 cluster
 
 POLICY      DENIED  WARNED  AUDITED  FAILED  OBJECTS
 latest-tag  0       6       0        0       2
@@ -142,7 +142,7 @@ test('a damaged file is counted, and changes nothing else', async () => {
   await store.putIfAbsent(violationsKey('prod', Date.parse('2026-11-30T10:00:00Z'), 'odd'), toBytes('odd'));
   const { code, out, err } = await runPostern(['report', '--project', folder]);
   expect(code).toBe(0);
-  expect(out).toContain('20 requests in 1 cluster');
+  expect(out).toContain('20 webhook calls in 1 cluster');
   expect(err).toBe('not counted, because it cannot be read: 1 file of the store\n');
 });
 
@@ -225,7 +225,7 @@ test.each([
     reviews,
   });
   for (const format of ['text', 'html'])
-    expect(await report(...flags, '-o', format)).toContain(`${from} to ${to} (UTC): ${reviews} requests`);
+    expect(await report(...flags, '-o', format)).toContain(`${from} to ${to} (UTC): ${reviews} webhook calls`);
 });
 
 test('a CSV has only the chosen days, and they are named beside it', async () => {
