@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { allNamesHint, type Io, markdownCell, oneLine, paint, plain, someOf, wrap } from '#authoring/output';
 import { plural } from '#engine/values';
-import { describeEnding, END_SUSPENSION, type SyncResult } from '#fleet/operations';
+import { describeEndings, END_SUSPENSION, type SyncResult } from '#fleet/operations';
 import { type Impact, impactMarkdown, impactText } from './impact-report.ts';
 import { candidateLines, moveLines } from './run-move.ts';
 import { describeClusterChanges, type Row, rowsOf } from './sync-rows.ts';
@@ -47,7 +47,7 @@ function planText(result: SyncResult, format: string, isDryRun: boolean, io: Io)
   ].map(oneLine);
 
   const rows = rowsOf(result, isDryRun);
-  const ending = result.exceptions.map((exception) => `exception ${describeEnding(exception, io.now())}`);
+  const ending = describeEndings(result.exceptions, io.now()).map((text) => `exception ${text}`);
   const warnings = [...listWarnings(result), ...ending];
 
   const lines =

@@ -22,7 +22,7 @@ import { functionOutage } from '../observe/function-outage.ts';
 import { olderPodsProblem } from '../pods/older-peers.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { suspensionLines } from '../rollout/suspensions.ts';
-import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
+import { describeEndings, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
 import { lostChannelProblem } from '../state/lost-channel.ts';
 import { readState, type StateRequest } from '../state/read-state.ts';
@@ -139,7 +139,7 @@ async function exceptionChecks(fleet: Fleet, channels: Iterable<string>): Promis
       .then(({ channel }) => endingExceptions(fleet, [[name, channel]]))
       .catch(() => []),
   );
-  return ending.flat().map((exception) => warningCheck('exception', describeEnding(exception, fleet.now())));
+  return describeEndings(ending.flat(), fleet.now()).map((text) => warningCheck('exception', text));
 }
 
 /**

@@ -8,7 +8,7 @@ import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, wantedLabelsOf } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { ClusterStatus, FleetStatus } from '../health/status.ts';
-import { areNativeCopiesDue, wantedNativeCopies } from '../installation/native-copies.ts';
+import { wantedNativeCopies } from '../installation/native-copies.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
 import { reminders } from './reminders.ts';
@@ -16,14 +16,14 @@ import { reminders } from './reminders.ts';
 export interface MatrixCell {
   readonly policy: string;
   /**
-   * The strongest action of the bindings for this cluster. It is `removed` while only an older revision has them, and
-   * `suspended` during a suspension.
+   * What the cluster enforces now: the strongest action of its bindings. It is `none` while only a revision that the
+   * cluster lacks has them, and `suspended` during a suspension.
    */
-  readonly action: 'deny' | 'warn' | 'audit' | 'mutate' | 'removed' | 'suspended';
-  /** Whether it is a MutatingAdmissionPolicy. `action` does not show that while it is removed or suspended. */
+  readonly action: 'deny' | 'warn' | 'audit' | 'mutate' | 'none' | 'suspended';
+  /** Whether it is a MutatingAdmissionPolicy. `action` does not always show that. */
   readonly isMutating: boolean;
-  /** The cluster does not have this version of the policy yet. */
-  readonly pending: boolean;
+  /** Set if the channel has another version of the policy than the cluster. It is the action of that version. */
+  readonly pending?: 'deny' | 'warn' | 'audit' | 'mutate' | 'none';
   /** The API server runs it too. */
   readonly native: boolean;
   /** The exceptions that now turn some of the policy's denials into warnings, or skip its mutation. */
@@ -86,16 +86,16 @@ async function cellsOf(fleet: Fleet, row: ClusterStatus, cluster: Cluster, chann
 
   const view = wantedView(channel, name, firstLabels(name, cluster));
   const nativeCopies = await wantedNativeCopies(fleet, name, cluster, view);
-  const areCopiesDue = row.state !== 'enforcing' && (await areNativeCopiesDue(fleet, name, cluster, view));
 
-  return [...new Map([...served, ...wanted])].map(([key, { content, ...cell }]) => {
-    if (!wanted.has(key)) return { ...cell, action: 'removed', native: false, pending: true };
+  return [...new Map([...wanted, ...served])].map(([key, { content, ...cell }]): MatrixCell => {
+    const next = wanted.get(key);
+    if (!served.has(key)) return { ...cell, action: 'none', exceptions: [], native: false, pending: cell.action };
 
-    const native = cell.action !== 'mutate' && nativeCopies.policies.includes(cell.policy);
-    const pending = content !== served.get(key)?.content || (native && areCopiesDue);
+    const native = next !== undefined && !cell.isMutating && nativeCopies.policies.includes(cell.policy);
     // A native copy goes on denying.
     const isSuspended = !native && row.suspensions?.some(({ policy }) => policy === cell.policy);
-    return { ...cell, ...(isSuspended && { action: 'suspended' }), native, pending };
+    const change = content !== next?.content && { pending: next?.action ?? ('none' as const) };
+    return { ...cell, ...(isSuspended && { action: 'suspended' }), native, ...change };
   });
 }
 
@@ -109,7 +109,10 @@ async function servedDigest(fleet: Fleet, row: ClusterStatus, cluster: Cluster, 
 }
 
 /** `content` changes with the policy, its bindings, its exceptions and the params of its kind. */
-type BoundCell = Omit<MatrixCell, 'native' | 'pending'> & { readonly content: string };
+interface BoundCell extends Omit<MatrixCell, 'action' | 'native' | 'pending'> {
+  readonly action: 'deny' | 'warn' | 'audit' | 'mutate';
+  readonly content: string;
+}
 
 /**
  * Returns a cell for each policy that has a binding. The key has the phase too, because a validating and a mutating
@@ -143,7 +146,7 @@ function boundPolicies({
 }
 
 /** Picks the strongest of a policy's validation actions. A mutating policy has none. */
-function strongestAction(actions: readonly unknown[]): MatrixCell['action'] {
+function strongestAction(actions: readonly unknown[]): BoundCell['action'] {
   if (actions.includes('Deny')) return 'deny';
   if (actions.includes('Warn')) return 'warn';
   return actions.includes('Audit') ? 'audit' : 'mutate';

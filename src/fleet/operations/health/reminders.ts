@@ -7,7 +7,7 @@ import { credentialsModeOf, type Project } from '#fleet/project';
 import { declaredIn } from '../documents/connection.ts';
 import { connectCommand, endTokenFix } from '../hints.ts';
 import { suspensionLines } from '../rollout/suspensions.ts';
-import { describeEnding, newerVersionWarnings } from '../rollout/time-warnings.ts';
+import { describeEndings, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { missedRulesLines } from '../state/hand-written.ts';
 import { copyReminder } from '../state/identity-condition.ts';
 import type { ClusterStatus, FleetStatus } from './status.ts';
@@ -30,7 +30,7 @@ export function reminders(
       .filter(({ tokens }) => tokens > 1)
       .map((cluster) => `${cluster.name} has two tokens: ${rotationFix(project, cluster, fix)}`),
     ...clusters.flatMap(({ name, kubernetes }) => newerVersionWarnings(kubernetes).map((text) => `${name}: ${text}`)),
-    ...exceptions.map((exception) => `exception ${describeEnding(exception, now)}`),
+    ...describeEndings(exceptions, now).map((text) => `exception ${text}`),
   ];
 }
 

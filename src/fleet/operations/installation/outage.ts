@@ -74,11 +74,16 @@ function summarizeOutage({ refusesViolators, refusesAll, skips, outdated, widene
     ...clause('admits the former workloads of', outdated?.endedExceptions, 'exceptions'),
   ];
 
+  const effects = [...refused, ...clause('skips', skippedEvenAfterSync)];
+  const widening = widened ? [WIDENED[widened]] : [];
+  if (effects.length === 0 && untilSync.length > 0)
+    return [`until the next sync, an outage ${untilSync.join(', and ')}`, 'admits the rest', ...widening].join('; ');
+
   const everything = skips.length > 0 ? 'admits everything' : 'admits everything, as no binding denies yet';
   const rest = refused.length + untilSync.length > 0 ? 'admits the rest' : everything;
   return [
-    `an outage ${[...refused, ...clause('skips', skippedEvenAfterSync), rest].join('; ')}`,
+    `an outage ${[...effects, rest].join('; ')}`,
     ...(untilSync.length > 0 ? [`until the next sync it also ${untilSync.join(', and ')}`] : []),
-    ...(widened ? [WIDENED[widened]] : []),
+    ...widening,
   ].join('; ');
 }

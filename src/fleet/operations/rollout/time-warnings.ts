@@ -1,7 +1,8 @@
 /** What needs attention only because time passes: exceptions end, and clusters get newer than this release. */
 
+import { minuteInUtc } from '#authoring/output/table.ts';
 import { minorOf, NEWEST_VERSION } from '#engine/kubernetes';
-import { DAY_MS } from '#engine/values';
+import { DAY_MS, groupsOf } from '#engine/values';
 import type { Channel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
@@ -40,11 +41,15 @@ export async function endingExceptions(
 }
 
 /**
- * Formats the end of an exception: "node-agent of team-a in stable ends at …". `now` is in milliseconds since the
- * epoch.
+ * Formats the ends of exceptions: "node-agent of team-a in stable ends at …". One that several channels have stands
+ * once. `now` is in milliseconds since the epoch.
  */
-export function describeEnding({ name, channel, owner, expires }: EndingException, now: number): string {
-  return `${name} of ${owner} in ${channel} ${Date.parse(expires) > now ? 'ends' : 'ended'} at ${expires}`;
+export function describeEndings(exceptions: readonly EndingException[], now: number): readonly string[] {
+  return groupsOf(exceptions, ({ name, owner, expires }) => `${name} ${owner} ${expires}`).map((same) => {
+    const [{ name, owner, expires }] = same;
+    const channels = same.map(({ channel }) => channel).join(', ');
+    return `${name} of ${owner} in ${channels} ${Date.parse(expires) > now ? 'ends' : 'ended'} at ${minuteInUtc(expires)}`;
+  });
 }
 
 /** One warning if a version like `1.38` is newer than all whose rules postern has, or else none. */

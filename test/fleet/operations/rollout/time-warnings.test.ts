@@ -38,7 +38,7 @@ it('from two weeks before an exception ends, doctor and the plan name it and its
 
   world.tick(7 * DAY_SECONDS);
 
-  const message = 'agent of team-shop in stable ends at 2027-01-21T00:00:00Z';
+  const message = 'agent of team-shop in stable ends at 2027-01-21 00:00 UTC';
   expect(await warnings()).toEqual({
     doctor: [{ check: 'exception', result: 'ok', warning: true, message }],
     plan: [`exception ${message}`],

@@ -109,10 +109,10 @@ it('shows a policy as pending while the cluster lacks its new param', async () =
   await sync([...limited('1'), policy('same')]);
   await world.publish([...limited('2'), policy('same'), mutation('m')]);
   const [{ cells }] = (await policyMatrix(world.fleet(), await fleetStatus(world.fleet(), true))).clusters;
-  expect(Object.fromEntries(cells.map((one) => [one.policy, one.pending]))).toEqual({
-    maps: true,
-    same: false,
-    m: true,
+  expect(Object.fromEntries(cells.map((one) => [one.policy, [one.action, one.pending]]))).toEqual({
+    maps: ['deny', 'deny'],
+    same: ['deny', undefined],
+    m: ['none', 'mutate'],
   });
 });
 
