@@ -128,7 +128,7 @@ const ROWS: readonly (readonly [Partial<Settings>, patterns: readonly string[]])
   // These run the built command or pages.
   [
     { tier: 'medium', build: 'everything' },
-    ['apps/cli/editor/lsp', 'apps/cli/outside-files', 'apps/console/play', 'authoring/check/judge/threads', 'dist/*'],
+    ['apps/cli/editor/lsp', 'apps/cli/outside-files', 'authoring/check/judge/threads', 'dist/*'],
   ],
   [{ build: 'workers' }, ['e2e/built-worker', 'runtime/store/worker-store']],
 

@@ -10,6 +10,7 @@ import { Hono } from 'hono';
 import { readShippedPolicies } from '#authoring/catalog/shipped.ts';
 import type { Example } from '../../src/apps/console/page/examples.tsx';
 import { linkedFiles } from './linked-files.ts';
+import { playgroundPage } from './playground-page.ts';
 import { policyPages } from './policy-pages.ts';
 import { sidebars } from './sidebars.ts';
 
@@ -26,6 +27,7 @@ export async function site(root: string, examples: readonly Example[], args: str
   const vitepress = join(folder, 'node_modules/vitepress/bin/vitepress.js');
 
   await collectPages(root, examples, join(folder, 'pages'));
+  publishPlayground(root, join(folder, 'pages/public/playground'), base);
   if (!isInstalled(folder)) run(folder, 'npm', ['ci']);
 
   process.env['SITE_BASE'] = base;
@@ -55,10 +57,15 @@ async function collectPages(root: string, examples: readonly Example[], pages: s
     mkdirSync(dirname(join(pages, path)), { recursive: true });
     writeFileSync(join(pages, path), content);
   }
+}
 
+function publishPlayground(root: string, target: string, base: string): void {
   // The console needs the server of `postern console`, so only the playground is published.
-  cpSync(join(root, 'dist/console'), join(pages, 'public/playground'), { recursive: true });
-  rmSync(join(pages, 'public/playground/console.html'));
+  cpSync(join(root, 'dist/console'), target, { recursive: true });
+  rmSync(join(target, 'console.html'));
+
+  const page = join(target, 'index.html');
+  writeFileSync(page, playgroundPage(readFileSync(page, 'utf8'), base));
 }
 
 /** Whether npm has installed the site's packages since their lock file last changed. */

@@ -1,4 +1,5 @@
 /** What the playground answers: plain data, which a worker can send to its page. */
+import type { ObjectResult } from '#authoring/check/results.ts';
 import type { DiffLine } from '#authoring/output/diff-lines.ts';
 import type { DocumentName, FleetSituation } from './situation.ts';
 
@@ -27,15 +28,24 @@ export interface DocumentProblem extends DocumentRange {
 export type PlaygroundAnswer =
   /** A document has errors; `problems` has them. */
   | { readonly kind: 'faulty' }
-  /** The API server refuses the object before any policy sees it. */
-  | { readonly kind: 'refused'; readonly message: string }
-  | { readonly kind: 'undecided'; readonly message: string }
-  | Decided;
+  /** The engine has failed. */
+  | { readonly kind: 'failed'; readonly message: string }
+  | { readonly kind: 'judged'; readonly objects: readonly ObjectAnswer[] };
 
-export interface Decided {
-  readonly kind: 'decided';
-  readonly allowed: boolean;
-  /** What kubectl prints. */
+/** The answer for one object of the request. */
+export interface ObjectAnswer {
+  /** What `postern check` finds for it. */
+  readonly result: ObjectResult;
+  /** Its own request, and then those that controllers would send. One that the API server refuses is absent. */
+  readonly requests: readonly RequestView[];
+}
+
+export interface RequestView {
+  /** Set if a controller would send it. It is the kind of its object, such as `Pod`. */
+  readonly dependent?: string;
+  /** The fields of the page that send the same request. Only a dependent has them. */
+  readonly fields?: Pick<FleetSituation, 'object' | 'user' | 'groups'>;
+  /** What kubectl prints. Empty for a dependent, and if a missing fact could change it. */
   readonly client: readonly ClientLine[];
   readonly auditAnnotations: Readonly<Record<string, string>>;
   /** What the mutating policies changed, if the request is allowed. */
@@ -43,11 +53,10 @@ export interface Decided {
   /** The whole object after those changes as YAML, and the JSON Patch that makes it of the object with its defaults. */
   readonly patched?: { readonly object: string; readonly patch: string };
   readonly policies: readonly PolicyView[];
-  /** The Pod that the object would create: policies for Pods decide about it later. */
-  readonly pod?: Pick<FleetSituation, 'object' | 'user' | 'groups'>;
-  /** Absent if that Pod would be admitted without a warning. */
-  readonly podObjection?: { readonly kind: 'denied' | 'warned' | 'undecided'; readonly messages: readonly string[] };
 }
+
+/** A test file, or why the answer cannot be saved as one. */
+export type SavedTest = { readonly text: string } | { readonly obstacle: string };
 
 export interface ClientLine {
   readonly kind: 'command' | 'warning' | 'error' | 'output';
@@ -55,7 +64,7 @@ export interface ClientLine {
 }
 
 /** What a policy did, the most important thing first. */
-export type PolicyEffect = 'denies' | 'fails' | 'warns' | 'audits' | 'changes' | 'passes' | 'unmatched';
+export type PolicyEffect = 'denies' | 'fails' | 'unchecked' | 'warns' | 'audits' | 'changes' | 'passes' | 'unmatched';
 
 export interface PolicyView {
   readonly name: string;

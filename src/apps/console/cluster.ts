@@ -1,13 +1,11 @@
 /** The cluster of the playground: everything in its document. */
 
-import { assumedCluster, clusterView, type Kinds, simulate, type WrittenImages } from '#authoring/simulate';
+import { clusterView, explainerOf, type WrittenImages } from '#authoring/simulate';
 import { type Compilation, compilePolicies } from '#compiler/compile';
-import { createExplainer, type Explainer } from '#compiler/explain';
+import type { Explainer } from '#compiler/explain';
 import { loadManifests, type Manifest } from '#compiler/manifest';
-import { InputError } from '#engine/diagnostics';
-import { type AccessAnswer, type AccessNeed, allPolicies } from '#engine/policy';
-import type { JsonObject } from '#engine/values';
-import type { FactSource } from '#runtime/facts';
+import { type Diagnostic, InputError } from '#engine/diagnostics';
+import type { CompiledPolicies } from '#engine/policy';
 import type { DocumentProblem } from './answer.ts';
 import { takeImageAnswers } from './image-answers.ts';
 import { problemOf } from './places.ts';
@@ -21,15 +19,9 @@ export interface ConsoleCluster {
 }
 
 export interface ConsolePolicies {
+  readonly compiled: CompiledPolicies;
   readonly engine: Explainer;
-  readonly kinds: Kinds;
-  readonly namespaces: readonly JsonObject[];
-  /** The params and the objects that look-ups can find, by `<apiVersion>/<kind>`. */
-  readonly readable: Readonly<Record<string, readonly JsonObject[]>>;
-  readonly facts: FactSource;
   readonly images: WrittenImages;
-  /** What the authorizer was asked so far, with its answers, by their keys. */
-  readonly access: ReadonlyMap<string, readonly [AccessNeed, AccessAnswer]>;
 }
 
 function inCluster({ compiled, diagnostics }: Compilation, cluster: string): Compilation {
@@ -48,38 +40,14 @@ export function describeConsoleCluster({
 }: Pick<FleetSituation, 'cluster' | 'kubernetes' | 'view'>): ConsoleCluster {
   const { documents, diagnostics, images } = takeImageAnswers(loadManifests([{ name: 'cluster', text: cluster }]));
   const { compiled, diagnostics: more } = inCluster(compilePolicies(documents, { kubernetes }), view);
-  const all = [...diagnostics, ...more];
-  const problems = all.map((diagnostic) => problemOf(diagnostic, 'cluster'));
-  if (!compiled || all.some(({ severity }) => severity === 'error')) return { documents, problems };
 
-  // The compiler has warned that no policy finds such a param. The simulation would put it into `default`.
-  const paramKinds = allPolicies(compiled).flatMap(({ paramKind }) => paramKind ?? []);
-  const lacksNamespace = ({ apiVersion, kind, namespace }: Manifest): boolean =>
-    namespace === '' &&
-    paramKinds.some((one) => one.resource?.namespaced && one.apiVersion === apiVersion && one.kind === kind);
-  const { kinds, snapshot } = simulate(
-    compiled,
-    documents.filter((document) => !lacksNamespace(document)).map(({ object }) => object),
-  );
-  const engine = createExplainer(compiled);
-  if ('error' in engine) throw new Error(engine.error);
-  const access = new Map<string, readonly [AccessNeed, AccessAnswer]>();
-  const source = assumedCluster({ ...snapshot, images });
-  const facts: FactSource = {
-    images: source.images,
-    answer: async (needs) => {
-      const found = await source.answer(needs);
-      for (const need of needs.access) {
-        const answer = found.access.get(need.key);
-        if (answer?.kind === 'found') access.set(need.key, [need, answer.value]);
-      }
-      return found;
-    },
-  };
-  const namespaces = [...(snapshot.namespaces?.values() ?? [])];
-  const readKinds = [...paramKinds, ...allPolicies(compiled).flatMap(({ lookups = [] }) => lookups)];
-  const readable = Object.fromEntries(
-    [...snapshot.params].filter(([type]) => readKinds.some(({ apiVersion, kind }) => type === `${apiVersion}/${kind}`)),
-  );
-  return { documents, problems, policies: { engine, kinds, namespaces, readable, facts, access, images } };
+  // A document that cannot be read is absent, so the compiler's warnings about the others can be false.
+  const all = [...diagnostics, ...(diagnostics.some(isError) ? more.filter(isError) : more)];
+  const problems = all.map((diagnostic) => problemOf(diagnostic, 'cluster'));
+  if (!compiled || all.some(isError)) return { documents, problems };
+  return { documents, problems, policies: { compiled, engine: explainerOf(compiled), images } };
+}
+
+function isError({ severity }: Diagnostic): boolean {
+  return severity === 'error';
 }

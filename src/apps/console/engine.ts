@@ -1,5 +1,5 @@
 /** The engine, in a worker of its own: the page stays quick while it thinks. */
-import type { PartView, Played } from './answer.ts';
+import type { PartView, Played, SavedTest } from './answer.ts';
 import { withModules } from './late.ts';
 import { createPlayer } from './play.ts';
 import type { FleetSituation } from './situation.ts';
@@ -12,7 +12,7 @@ export type Question =
 export interface EngineReply {
   readonly play: Played;
   readonly parts: readonly PartView[];
-  readonly test: string | undefined;
+  readonly test: SavedTest;
 }
 
 const player = createPlayer();
@@ -26,7 +26,7 @@ addEventListener('message', async ({ data, ports }: MessageEvent<Question>) => {
   }
 });
 
-function answer(question: Question): Promise<Played | string | undefined> | readonly PartView[] {
+function answer(question: Question): Promise<Played | SavedTest> | readonly PartView[] {
   switch (question.kind) {
     case 'play':
       return player.play(question.situation);

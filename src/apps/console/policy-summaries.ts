@@ -1,4 +1,5 @@
 /** The rows of the view Policies: what each policy does, and in which clusters. */
+import { minuteInUtc } from '#authoring/output/table.ts';
 import { groupsOf } from '#engine/values';
 import type { MatrixCell, MatrixRow } from '#fleet/operations';
 import type { Audits } from './matrix.ts';
@@ -75,15 +76,25 @@ function clustersOf(cells: readonly { readonly cluster: string }[]): readonly st
   return [...new Set(cells.map(({ cluster }) => cluster))];
 }
 
-function describeState({ pending, native }: MatrixCell): readonly string[] {
+const PENDING: Readonly<Record<NonNullable<MatrixCell['pending']>, string>> = {
+  deny: 'Denies after the next update',
+  warn: 'Warns after the next update',
+  audit: 'Only audits after the next update',
+  mutate: 'Mutates after the next update',
+  none: 'Ends with the next update',
+};
+
+function describeState({ action, pending, native }: MatrixCell): readonly string[] {
   return [
-    ...(pending ? ['The latest change is not enforced yet'] : []),
+    ...(pending ? [pending === action ? 'The latest change is not enforced yet' : PENDING[pending]] : []),
     ...(native ? ['The API server also runs it natively'] : []),
   ];
 }
 
 function describeExceptions({ exceptions }: MatrixCell): readonly string[] {
-  return exceptions.map(({ name, owner, expires }) => `Exception ${name} (owner ${owner}, until ${expires})`);
+  return exceptions.map(
+    ({ name, owner, expires }) => `Exception ${name} (owner ${owner}, until ${minuteInUtc(expires)})`,
+  );
 }
 
 /** A workload with the same name in several clusters counts once, as in the view Workloads. */

@@ -1,5 +1,6 @@
 /** What each policy did, as plain data with places in the document. */
 
+import { notingOtherClusters } from '#authoring/simulate';
 import { type Application, type ExpressionRun, formatCelValue, type Part, tellingTurns } from '#compiler/explain';
 import type { Manifest } from '#compiler/manifest';
 import { CelError } from '#engine/cel/runtime.ts';
@@ -34,7 +35,10 @@ export function viewer(documents: readonly Manifest[]): Viewer {
     policies: (kind, story) =>
       [...new Set(story.map(({ policy }) => policy))].map((name) => {
         const document = documents.find((one) => one.kind === kind && one.name === name);
-        const applications = story.filter(({ policy }) => policy === name);
+        const applications = notingOtherClusters(
+          story.filter(({ policy }) => policy === name),
+          documents,
+        );
         return {
           name,
           kind,

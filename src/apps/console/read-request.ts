@@ -1,134 +1,110 @@
-/** Makes the request of the playground from its texts, and finds the places of what is wrong with them. */
-import { type Kinds, RequestError, type Submission, submit } from '#authoring/simulate';
+/** Reads the objects of the playground's request from its texts, and finds the places of what is wrong with them. */
+import { subjectIdentity } from '#authoring/check/judge/manifests.ts';
+import { formatObjectName, isSkipped, type ObjectResult, type ObjectToJudge } from '#authoring/check/results.ts';
+import type { Kinds } from '#authoring/simulate';
 import { loadManifests, type Manifest } from '#compiler/manifest';
-import { InputError } from '#engine/diagnostics';
-import { type JsonObject, own } from '#engine/values';
+import { fieldText } from '#engine/kubernetes';
+import { objectAt } from '#engine/values';
 import type { DocumentProblem } from './answer.ts';
-import { findMistypedField, findUnknownField, withoutField } from './object-fields.ts';
+import { findRefusedField, findUnknownField } from './object-fields.ts';
 import { problemOf, spanToDocumentRange, startOf } from './places.ts';
 import type { FleetSituation } from './situation.ts';
 
-/** The manifests of a request. Only an update has an old one. */
-export interface RequestManifests {
+/** One object of the request. Only an update has an old one. */
+export interface RequestObject {
   readonly object: Manifest;
   readonly oldObject: Manifest | undefined;
 }
 
-export interface SentRequest {
-  /** The request in the form of a test (docs/guides/testing.md), without the fields that the API server drops. */
-  readonly test: JsonObject;
-  readonly submission: Submission;
-}
+const DOCUMENTS = ['object', 'oldObject'] as const;
 
 /** Returns nothing if a text has an error. Adds to `problems`. */
-export function readManifests(situation: FleetSituation, problems: DocumentProblem[]): RequestManifests | undefined {
-  const object = readObject(situation, 'object', problems);
-  if (situation.operation !== 'UPDATE' || object?.kind === 'AdmissionReview')
-    return object && { object, oldObject: undefined };
+export function readRequest(
+  situation: FleetSituation,
+  problems: DocumentProblem[],
+): readonly RequestObject[] | undefined {
+  const objects = readObjects(situation, 'object', problems);
+  const isUpdate = situation.operation === 'UPDATE' && !objects?.every(isReview);
+  const oldObjects = isUpdate ? readObjects(situation, 'oldObject', problems) : [];
+  if (!objects || !oldObjects) return undefined;
 
-  const oldObject = readObject(situation, 'oldObject', problems);
-  if (!object || !oldObject) return undefined;
+  const isSame = (one: Manifest) => (other: Manifest) => subjectIdentity(one) === subjectIdentity(other);
+  const strays = oldObjects.filter((old) => old.name === '' || !objects.some(isSame(old)));
+  for (const stray of strays) {
+    const message = `the request has no ${formatObjectName(stray.object)}: an update keeps the type, name and namespace`;
+    problems.push({ ...spanToDocumentRange(stray.span(['kind']), 'oldObject'), severity: 'error', message });
+  }
+  if (strays.length > 0) return undefined;
 
-  if (oldObject.kind !== object.kind) {
-    const message = `the old object is of another kind: ${oldObject.kind}, not ${object.kind}`;
-    problems.push({ ...spanToDocumentRange(oldObject.span(['kind']), 'oldObject'), severity: 'error', message });
-    return undefined;
-  }
-  for (const field of ['name', 'namespace'] as const) {
-    if (oldObject[field] === object[field]) continue;
-    const place = spanToDocumentRange(oldObject.span(['metadata', field]), 'oldObject');
-    problems.push({ ...place, severity: 'warning', message: `the old object has another ${field}` });
-  }
-  return { object, oldObject };
+  return objects.map((object) => ({ object, oldObject: oldObjects.findLast(isSame(object)) }));
 }
 
-/** Reads the first object of a text. */
-function readObject(
+function readObjects(
   situation: FleetSituation,
-  document: 'object' | 'oldObject',
+  document: (typeof DOCUMENTS)[number],
   problems: DocumentProblem[],
-): Manifest | undefined {
+): readonly Manifest[] | undefined {
   const { documents, diagnostics } = loadManifests([{ name: document, text: situation[document] }]);
   problems.push(...diagnostics.map((diagnostic) => problemOf(diagnostic, document)));
-  const [first, second] = documents;
-  if (second) {
-    const message = 'only the first object is sent';
-    problems.push({ ...spanToDocumentRange(second.span([]), document), severity: 'warning', message });
-  }
   if (diagnostics.some(({ severity }) => severity === 'error')) return undefined;
-  if (!first)
-    problems.push({
-      ...startOf(document),
-      severity: 'error',
-      message: 'the manifest is missing. Type or paste a Kubernetes manifest here',
+  if (documents.length > 0) return documents;
+
+  const message = 'the manifest is missing. Type or paste a Kubernetes manifest here';
+  problems.push({ ...startOf(document), severity: 'error', message });
+  return undefined;
+}
+
+function isReview({ kind }: Manifest): boolean {
+  return kind === 'AdmissionReview';
+}
+
+/** Makes a manifest a subject of the judge. An AdmissionReview is sent as it is. */
+export function subjectOf(manifest: Manifest, operation: FleetSituation['operation']): ObjectToJudge {
+  const { object } = manifest;
+  if (!isReview(manifest)) return { object, ...(operation === 'DELETE' && { isDeleted: true }) };
+
+  const request = objectAt(object, 'request') ?? null;
+  return { object: objectAt(request, 'object') ?? objectAt(request, 'oldObject') ?? object, request: { request } };
+}
+
+/** Places the API server's warnings about unknown fields, such as `unknown field "spec.nope"`. */
+export function placeUnknownFields(given: RequestObject, warnings: ReadonlySet<string>): readonly DocumentProblem[] {
+  return [...warnings].flatMap((message) => {
+    const places = DOCUMENTS.flatMap((document) => {
+      const manifest = given[document];
+      const path = manifest && findUnknownField(manifest.object, message);
+      return path ? [spanToDocumentRange(manifest.keySpan(path), document)] : [];
     });
-  return first;
-}
-
-/** Returns the request, or the message with which the API server refuses it before admission. Adds to `problems`. */
-export function sendRequest(
-  situation: FleetSituation,
-  manifests: RequestManifests,
-  kinds: Kinds,
-  problems: DocumentProblem[],
-): SentRequest | string {
-  const unknownFields = new Set<string>();
-  const onUnknownField = (_: JsonObject, warning: string): void => void unknownFields.add(warning);
-
-  const withoutUnknown = (document: 'object' | 'oldObject', manifest: Manifest): JsonObject => {
-    let { object } = manifest;
-    for (const message of unknownFields) {
-      const path = findUnknownField(object, message);
-      if (!path) continue;
-      problems.push({ ...spanToDocumentRange(manifest.keySpan(path), document), severity: 'warning', message });
-      object = withoutField(object, path) as JsonObject;
-    }
-    return object;
-  };
-
-  const { object, oldObject } = manifests;
-  try {
-    const submission = submit(testOf(situation, object.object, oldObject?.object), { ...kinds, onUnknownField });
-    const test = testOf(
-      situation,
-      withoutUnknown('object', object),
-      oldObject && withoutUnknown('oldObject', oldObject),
-    );
-
-    const unplaced = [...unknownFields].filter((warning) => !problems.some(({ message }) => message === warning));
-    for (const message of unplaced) problems.push({ ...startOf('object'), severity: 'warning', message });
-    return { test, submission };
-  } catch (error) {
-    if (!(error instanceof InputError)) throw error;
-    problems.push(...placesOfRefusal(error, manifests));
-    return error.message;
-  }
-}
-
-function placesOfRefusal(error: InputError, manifests: RequestManifests): readonly DocumentProblem[] {
-  const { message } = error;
-  const reason = error instanceof RequestError ? error.reason : 'refused';
-
-  return (['object', 'oldObject'] as const).flatMap((document) => {
-    const manifest = manifests[document];
-    if (!manifest) return [];
-
-    const ofType = [reason === 'unknown-version' ? 'apiVersion' : 'kind'];
-    const path = reason === 'refused' ? findMistypedField(manifest.object, message) : ofType;
-    return path ? { ...spanToDocumentRange(manifest.span(path), document), severity: 'error', message } : [];
+    const ofKind = spanToDocumentRange(given.object.span(['kind']), 'object');
+    return (places.length > 0 ? places : [ofKind]).map((place) => ({
+      ...place,
+      severity: 'warning' as const,
+      message,
+    }));
   });
 }
 
-function testOf(
-  { operation, user, groups }: FleetSituation,
-  object: JsonObject,
-  oldObject: JsonObject | undefined,
-): JsonObject {
-  if (own(object, 'kind') === 'AdmissionReview') return { request: own(object, 'request') ?? null };
-  const names = groups.split(',').flatMap((name) => name.trim() || []);
-  return {
-    ...(operation === 'DELETE' ? { oldObject: object } : { object }),
-    ...(oldObject ? { oldObject } : {}),
-    user: { username: user, groups: names },
-  };
+/** Places the cause if the API server refuses an object before any policy sees it. */
+export function placeRefusal(
+  given: RequestObject,
+  result: ObjectResult,
+  kinds: () => Kinds,
+): readonly DocumentProblem[] {
+  if (isSkipped(result)) {
+    if (result.severity !== 'invalid') return [];
+    const field = result.reason.startsWith('the API server has no') ? 'apiVersion' : 'kind';
+    return [
+      { ...spanToDocumentRange(given.object.span([field]), 'object'), severity: 'error', message: result.reason },
+    ];
+  }
+
+  const refusal = result.findings.find(({ policy, action, dependent }) => !policy && !dependent && action === 'Error');
+  return DOCUMENTS.flatMap((document) => {
+    const manifest = given[document];
+    const path = refusal && manifest && !isReview(manifest) && findRefusedField(manifest.object, kinds());
+    if (!path) return [];
+
+    const message = `${fieldText(path)}: ${refusal.message}`;
+    return [{ ...spanToDocumentRange(manifest.span(path), document), severity: 'error' as const, message }];
+  });
 }

@@ -1,4 +1,5 @@
 /** What `postern console` answers to its page. */
+import type { ObjectResult } from '#authoring/check/results.ts';
 import type { FleetMatrix } from '#fleet/operations';
 
 export interface CommandReply {
@@ -20,4 +21,20 @@ export interface CheckedFleet extends FleetMatrix {
   readonly unpublished?: { readonly summary: string; readonly changes: readonly string[] } | undefined;
   /** Set if a cluster is failing while the function does not answer: what `doctor` says of that. */
   readonly advice?: string | undefined;
+}
+
+/** Why a workload of an audit violates its policies. */
+export interface ExplainedWorkload {
+  /** RFC 3339. */
+  readonly auditedAt: string;
+  /** A line for each finding of that audit. */
+  readonly audited: readonly string[];
+  /** What `postern check` finds for the object that the cluster has now. */
+  readonly results: readonly ObjectResult[];
+  /** The output of `postern check --explain`. */
+  readonly trace: string;
+  /** Why `results` and `trace` are empty. */
+  readonly problem?: string;
+  /** An exception, as YAML. */
+  readonly draft: string;
 }

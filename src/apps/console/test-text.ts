@@ -1,52 +1,157 @@
 /** Writes an answer as a test that expects it (docs/guides/testing.md). */
 
-import { type Admission, combinePhases, decideThroughPhases } from '#authoring/simulate';
+import type { JudgedRequest } from '#authoring/check/judge/context.ts';
+import { formatFinding, isSkipped, type ObjectResult } from '#authoring/check/results.ts';
+import {
+  type Admission,
+  assumedCluster,
+  CONTEXT_KINDS,
+  combinePhases,
+  decideThroughPhases,
+  type Kinds,
+  simulate,
+  submit,
+  typeOf,
+} from '#authoring/simulate';
 import { listViolationMessages } from '#authoring/testing/observed.ts';
 import { writeYaml } from '#compiler/manifest';
-import { DEFAULT_VERSION } from '#engine/kubernetes';
-import type { AccessAnswer, AccessNeed } from '#engine/policy';
-import { isList, isObject, type Json, type JsonObject, own } from '#engine/values';
+import { type AdmissionRequest, DEFAULT_VERSION } from '#engine/kubernetes';
+import { type AccessAnswer, type AccessNeed, allPolicies, type CompiledPolicies } from '#engine/policy';
+import { editAt, isList, isObject, type Json, type JsonObject, own, stringifyJson } from '#engine/values';
+import type { Engine } from '#runtime/admission';
+import type { FactSource, Snapshot } from '#runtime/facts';
+import type { SavedTest } from './answer.ts';
 import type { ConsolePolicies } from './cluster.ts';
-import type { SentRequest } from './read-request.ts';
+import type { Judgement } from './judge-request.ts';
+import { withoutUnknownFields } from './object-fields.ts';
 import type { FleetSituation } from './situation.ts';
-
-export interface AnsweredRequest extends SentRequest {
-  readonly result: Admission;
-}
 
 /** The API server's own annotation for `Audit`. `violations` has its messages. */
 const FAILURE_ANNOTATION = 'validation.policy.admission.k8s.io/validation_failure';
 
-/** Writes a test file with a test for each request, and with what the policies can read of the cluster. */
-export async function testText(
-  answered: readonly AnsweredRequest[],
-  policies: ConsolePolicies,
+/** The kinds that a test cannot hold, and that `postern test` reads from the files beside the policies. */
+const BESIDE_POLICIES: readonly string[] = [...CONTEXT_KINDS.definitions, ...CONTEXT_KINDS.plugins];
+
+/** Writes a test file with a test for each request that matters, and with what the policies can read of the cluster. */
+export async function saveAsTest(
+  { setup, objects }: Judgement,
+  { compiled, engine, images }: ConsolePolicies,
   { view, kubernetes }: FleetSituation,
-): Promise<string> {
+): Promise<SavedTest> {
+  const [gap] = objects.flatMap(({ result, requests }) => gapsOf(result, requests));
+  if (gap !== undefined)
+    return { obstacle: `No test was saved, because it would expect a guess. First mend this: ${gap}` };
+
+  const { snapshot, kinds } = simulate(compiled, setup.objects);
+  const { facts, access } = recordingAccess(assumedCluster({ ...snapshot, images }));
+  const world = { engine, facts, kinds };
   const tests: JsonObject[] = [];
-  for (const one of answered) {
-    const { test, submission, result } = one;
-    const name = `a ${submission.request.kind.kind || 'request'} that is ${result.allowed ? 'allowed' : 'denied'}`;
-    const idempotence = (await changesAgain(one, policies)) && { idempotent: false };
-    tests.push({ name, ...test, expect: { ...expectedVerdict(result), ...expectedObject(result), ...idempotence } });
+  for (const { requests, unknownFields } of objects) {
+    for (const judged of requests.filter((request) => isWorthTesting(request, requests))) {
+      const known = (object: JsonObject): JsonObject => withoutUnknownFields(object, unknownFields);
+      const description = editAt(editAt(judged.description, ['object'], known), ['oldObject'], known);
+      tests.push(await testOf(description, world));
+    }
   }
 
-  const { namespaces, readable, images } = policies;
-  const access = [...policies.access.values()];
+  const namespaces = [...(snapshot.namespaces?.values() ?? [])];
+  const readable = readableObjects(compiled, snapshot);
   const object = {
     ...(view.trim() === '' ? {} : { cluster: withLabel(view) }),
+    // Otherwise the test would fail on the day when an exception ends.
+    ...(compiled.activeExceptions?.length ? { time: new Date().toISOString() } : {}),
     ...(namespaces.length > 0 ? { namespaces } : {}),
     ...(Object.keys(readable).length > 0 ? { params: readable } : {}),
-    ...(access.length > 0 ? { access: { default: 'NoOpinion', rules: access.map(ruleOf) } } : {}),
+    ...(access.size > 0 ? { access: { default: 'NoOpinion', rules: [...access.values()].map(ruleOf) } } : {}),
     ...(images.length > 0 ? { images: images as Json } : {}),
     tests,
   };
+
   const flag = kubernetes === DEFAULT_VERSION ? '' : ` --kubernetes ${kubernetes}`;
+  const beside = new Set(setup.objects.filter((one) => BESIDE_POLICIES.includes(typeOf(one))).map(({ kind }) => kind));
   const text = [
     `Save this beside the policies as tests.yaml, and run \`postern test .${flag}\` there.`,
+    ...(beside.size > 0 ? [`Save each ${[...beside].join(' and ')} there too.`] : []),
     ...(images.length > 0 ? ['Leave out the ImageAnswers: only the playground reads them.'] : []),
   ].join(' ');
-  return writeYaml([{ object, comments: [{ path: [], text }] }]);
+  return { text: writeYaml([{ object, comments: [{ path: [], text }] }]) };
+}
+
+/** Lists what keeps an object from having a certain verdict. A test takes its file for the whole cluster. */
+function gapsOf(result: ObjectResult, requests: readonly JudgedRequest[]): readonly string[] {
+  if (isSkipped(result)) return [result.reason];
+
+  const gaps = [...result.findings, ...requests.flatMap(({ findings }) => findings)].filter(
+    ({ action, policy }) => action === 'NotChecked' || action === 'Undecided' || (action === 'Error' && policy === ''),
+  );
+  return gaps.map(formatFinding);
+}
+
+/** An object's own request always is. That of a controller is if a policy objects to it or changes it, and it can happen. */
+function isWorthTesting(
+  { dependent, isPrediction, answer }: JudgedRequest,
+  [first]: readonly JudgedRequest[],
+): boolean {
+  if (dependent === undefined) return true;
+  if (isPrediction) return false;
+  if (answer.kind === 'undecided' || first?.answer.kind !== 'admission' || !first.answer.allowed) return false;
+
+  const { decisions, patch } = combinePhases(answer);
+  return decisions.length > 0 || patch.length > 0;
+}
+
+interface TestWorld {
+  readonly engine: Engine;
+  readonly facts: FactSource;
+  readonly kinds: Kinds;
+}
+
+/** Writes one test. It decides that very test, so that the test passes, and so that `facts` sees what it asks. */
+async function testOf(description: JsonObject, world: TestWorld): Promise<JsonObject> {
+  const submission = submit(description, world.kinds);
+  const { request } = submission;
+  const result = await decideThroughPhases(world.engine, request, world.facts, submission);
+  if (result.kind === 'undecided') throw new Error(result.message);
+
+  // Only a whole object shows that a field is gone. `postern test` adds defaults to that too, unless the test is raw.
+  const isExact = 'raw' in description || 'request' in description;
+  if (!isExact && hasLostField(result.original, result.object)) {
+    const { object = null, oldObject } = request;
+    return testOf({ ...description, raw: true, object, ...(oldObject && { oldObject }) }, world);
+  }
+
+  const subject = [request.kind.kind || 'request', request.name].filter(Boolean).join(' ');
+  const idempotence = (await changesAgain(result, request, world)) && { idempotent: false };
+  return {
+    name: `the ${subject} is ${result.allowed ? 'allowed' : 'denied'}`,
+    ...description,
+    expect: { ...expectedVerdict(result), ...expectedObject(result), ...idempotence },
+  };
+}
+
+/** Wraps a source. `access` gets each question to the authorizer with its answer, by its key. */
+function recordingAccess(source: FactSource) {
+  const access = new Map<string, readonly [AccessNeed, AccessAnswer]>();
+  const answer: FactSource['answer'] = async (needs) => {
+    const found = await source.answer(needs);
+    for (const need of needs.access) {
+      const fact = found.access.get(need.key);
+      if (fact?.kind === 'found') access.set(need.key, [need, fact.value]);
+    }
+    return found;
+  };
+  return { facts: { ...source, answer }, access };
+}
+
+/** Returns the params and the objects that look-ups can find, by `<apiVersion>/<kind>`. */
+function readableObjects(compiled: CompiledPolicies, { params }: Snapshot): JsonObject {
+  const read = allPolicies(compiled).flatMap(({ paramKind, lookups = [] }) => [
+    ...(paramKind ? [paramKind] : []),
+    ...lookups,
+  ]);
+  return Object.fromEntries(
+    [...params].filter(([type]) => read.some(({ apiVersion, kind }) => type === `${apiVersion}/${kind}`)),
+  );
 }
 
 /** The page takes a bare name for a cluster without labels, but `postern test` asks postern.yaml for its labels. */
@@ -56,13 +161,15 @@ function withLabel(view: string): string {
 
 /** Whether a second run of the mutations changes the object again, which fails a test unless it expects that. */
 async function changesAgain(
-  { submission, result: { mutated } }: AnsweredRequest,
-  { engine, facts }: ConsolePolicies,
+  { mutated }: Admission,
+  request: AdmissionRequest,
+  { engine, facts }: TestWorld,
 ): Promise<boolean> {
   if (!mutated?.object || mutated.patch.length === 0) return false;
 
-  const request = { ...submission.request, object: mutated.object };
-  const again = await decideThroughPhases(engine, request, facts, { phases: ['mutate'] });
+  const again = await decideThroughPhases(engine, { ...request, object: mutated.object }, facts, {
+    phases: ['mutate'],
+  });
   return again.kind === 'admission' && again.outcome.patch.length > 0;
 }
 
@@ -104,7 +211,7 @@ function hasLostField(before: Json | undefined, after: Json | undefined): boolea
 /** The members of an object that are not in another one; lists are whole. */
 function changedMembers(before: Json | undefined, after: Json): Json | undefined {
   if (!isObject(before) || !isObject(after))
-    return JSON.stringify(before) === JSON.stringify(after) ? undefined : after;
+    return before !== undefined && stringifyJson(before) === stringifyJson(after) ? undefined : after;
   const changed = Object.entries(after).flatMap(([key, value]): [string, Json][] => {
     const part = changedMembers(own(before, key), value);
     return part === undefined ? [] : [[key, part]];

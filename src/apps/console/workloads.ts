@@ -1,6 +1,6 @@
 /** Violations by workload and by day, with the names and the counts of `postern report`. */
-import { DAY_MS, groupsOf } from '#engine/values';
-import { countRequests, type ObjectViolation, type RequestCount } from '#fleet/report';
+import { DAY_MS, groupBy, groupsOf } from '#engine/values';
+import { countOnce, countRequests, type ObjectViolation, type RequestCount } from '#fleet/report';
 
 /** Whether a cluster has the object of a violation now. It is `unreadable` if kubectl fails there. */
 export type ObjectPresence = 'stored' | 'absent' | 'unreadable';
@@ -52,25 +52,16 @@ export function byWorkload(violations: readonly ObjectViolation[]): readonly Wor
   return workloads.sort((a, b) => b.count - a.count);
 }
 
-export interface WorkloadDay {
+export interface WorkloadDay extends ReturnType<typeof countOnce> {
   /** `2027-01-31`, in UTC. */
   readonly date: string;
-  /** Warned or audited. */
-  readonly warned: number;
-  readonly total: number;
 }
 
 /** Each day from `days` before `now` (milliseconds since the epoch) until then, with the empty ones. */
 export function byDay(violations: readonly ObjectViolation[], days: number, now: number): readonly WorkloadDay[] {
-  const dates = Array.from({ length: days + 1 }, (_, at) =>
-    new Date(now - (days - at) * DAY_MS).toISOString().slice(0, 10),
-  );
-  const counts = new Map(dates.map((date) => [date, { date, warned: 0, total: 0 }]));
-  for (const { time, action, count } of violations) {
-    const day = counts.get(time.slice(0, 10));
-    if (!day) continue;
-    day.total += count;
-    if (action === 'Warn' || action === 'Audit') day.warned += count;
-  }
-  return [...counts.values()];
+  const byDate = groupBy(violations, ({ time }) => time.slice(0, 10));
+  return Array.from({ length: days + 1 }, (_, at) => {
+    const date = new Date(now - (days - at) * DAY_MS).toISOString().slice(0, 10);
+    return { date, ...countOnce(byDate.get(date) ?? []) };
+  });
 }

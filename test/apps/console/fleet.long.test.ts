@@ -23,14 +23,14 @@ it.each([
   ['prod-us-east', 'registries', 'enforcing deny'],
   ['prod-eu-central', 'registries', 'enforcing deny old-shop'],
   ['store-7', 'registries', 'pending deny'],
-  ['store-7', 'node-ports', 'pending deny pending'],
-  ['store-7', 'probes', 'pending removed pending'],
+  ['store-7', 'node-ports', 'pending none, then deny'],
+  ['store-7', 'probes', 'pending warn, then none'],
   ['store-12', 'registries', 'failing deny'],
   ['store-20', 'registries', 'not verified deny'],
 ])('%s, %s: %s', (name, policy, expected) => {
   const { state, cells } = clusters.find((row) => row.name === name);
   const { action, native, pending, exceptions } = cells.find((cell) => cell.policy === policy) ?? {};
-  const words = [state, action, native && 'native', pending && 'pending', exceptions?.[0]?.name];
+  const words = [state, pending ? `${action}, then ${pending}` : action, native && 'native', exceptions?.[0]?.name];
   expect(words.filter(Boolean).join(' ')).toBe(expected);
 });
 

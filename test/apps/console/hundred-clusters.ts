@@ -59,7 +59,7 @@ function rowOf(name) {
   const cells = POLICIES.filter((_, at) => !name.startsWith('store') || at % 9 !== 8).map((policy, at) => ({
     policy,
     action: actionOf(name, policy),
-    pending: name === 'store-3' && at % 10 === 0,
+    ...(name === 'store-3' && at % 10 === 0 && { pending: 'deny' }),
     native: at === 20,
     exceptions: name === 'prod-us-east-3' && at === 7 ? [{ name: 'old-shop', owner: 'shop', expires: '2099' }] : [],
   }));
@@ -103,6 +103,12 @@ export function hundredClustersApi(count = NAMES.length, hasAuditFaults = true) 
   return {
     fleet: async () => ({ channels, reminders: [], clusters, healthy }),
     audits: async () => ({ ...standingOf(audits, new Map(), ''), findings: standingRows(audits) }),
-    workload: async ({ cluster, name }) => ({ explanation: 'why', draft: `<b>draft for ${name} in ${cluster}</b>` }),
+    workload: async ({ cluster, name }) => ({
+      auditedAt: '2027-01-08T12:00:00Z',
+      audited: ['why'],
+      results: [],
+      trace: '',
+      draft: `<b>draft for ${name} in ${cluster}</b>`,
+    }),
   };
 }

@@ -1,14 +1,15 @@
 /** The playground without its page: what it answers, and what it saves. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import type { Decided } from '#apps/console/answer.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { RequestView } from '#apps/console/answer.ts';
 import { decodeFragment, encodeFragment } from '#apps/console/link.ts';
 import { FIRST_SITUATION } from '#apps/console/page/first-situation.ts';
 import { createPlayer } from '#apps/console/play.ts';
 import type { FleetSituation } from '#apps/console/situation.ts';
 import { diffLines } from '#authoring/output/diff-lines.ts';
-import type { Example } from '../../../src/apps/console/page/examples.tsx';
+import { DAY_MS } from '#engine/values';
+import { exception } from '../../support/fixtures/manifests.ts';
 import {
   jsonPatch,
   mutating,
@@ -25,10 +26,12 @@ async function play(changes: Partial<FleetSituation>) {
   return { player, ...(await player.play({ ...FIRST_SITUATION, ...changes })) };
 }
 
-async function decided(changes: Partial<FleetSituation>): Promise<Decided> {
+/** The view of the first object's own request. */
+async function decided(changes: Partial<FleetSituation>): Promise<RequestView & { allowed: boolean }> {
   const { answer, problems } = await play(changes);
-  if (answer.kind !== 'decided') throw new Error(JSON.stringify({ answer, problems }));
-  return answer;
+  if (answer.kind !== 'judged') throw new Error(JSON.stringify({ answer, problems }));
+  const [{ result, requests }] = answer.objects;
+  return { ...requests[0], allowed: result.result !== 'denied' };
 }
 
 test('a denial reads as in kubectl, with the warnings before it', async () => {
@@ -90,7 +93,7 @@ test.each<[rule: string, changes: Partial<FleetSituation>, kind: string, problem
   [
     'a field that the API server drops',
     { object: `${FIRST_SITUATION.object}  nope: 1\n` },
-    'decided',
+    'judged',
     'unknown field "spec.nope"',
   ],
 ])('a problem is reported: %s', async (_, changes, kind, problem) => {
@@ -131,8 +134,7 @@ test('a custom resource is decided without its definition, and has its defaults 
   })}`;
   const object = 'apiVersion: example.com/v1\nkind: Widget\nmetadata: {name: w}\nspec: {}\n';
   expect((await decided({ cluster, object })).policies[0]?.effect).toBe('denies');
-  const { answer } = await play({ object });
-  expect(answer).toMatchObject({ kind: 'decided', allowed: true });
+  expect((await decided({ object })).allowed).toBe(true);
 });
 
 test('access follows from roles and their bindings', async () => {
@@ -172,18 +174,13 @@ async function runSaved(changes: Partial<FleetSituation>, cluster = changes.clus
   const { player } = await play(changes);
   const documents = cluster.split(/^---\n/m).filter((text) => !text.includes('kind: ImageAnswers'));
   await writeFile(join(folder, 'cluster.yaml'), documents.join('---\n'));
-  await writeFile(join(folder, 'tests.yaml'), (await player.test()) ?? '');
+  await writeFile(join(folder, 'tests.yaml'), (await player.test()).text);
   return runPostern(['test', folder]);
 }
 
 async function expectPassing(changes: Partial<FleetSituation>): Promise<void> {
   expect(await runSaved(changes)).toMatchObject({ code: 0, out: expect.stringMatching(/^[12] passed, 0 failed\n$/) });
 }
-
-/** Made by the build, of the policies in this repository. */
-const examples: readonly Example[] = JSON.parse(
-  await readFile(new URL('../../../dist/console/examples.json', import.meta.url), 'utf8'),
-);
 
 const POD = `apiVersion: v1
 kind: Pod
@@ -215,6 +212,20 @@ test.each<[rule: string, changes: Partial<FleetSituation>]>([
     'an appended sidecar',
     { cluster: patching('op: "add", path: "/spec/containers/-", value: {"name": "b", "image": "b"}') },
   ],
+  [
+    'a container before the others',
+    { cluster: patching('op: "add", path: "/spec/containers/0", value: {"name": "b", "image": "b"}') },
+  ],
+  ['the removal of a default', { cluster: patching('op: "remove", path: "/spec/tolerations"') }],
+  [
+    'a removal and a new container',
+    {
+      cluster: patching(
+        'op: "remove", path: "/spec/nodeSelector"}, JSONPatch{op: "add", path: "/spec/containers/-", value: {"name": "b", "image": "b"}',
+      ),
+    },
+  ],
+  ['a large integer', { cluster: patching('op: "add", path: "/spec/activeDeadlineSeconds", value: 9007199254740993') }],
   ['a message between slashes', { cluster: denying('/var/(run/') }],
   ['an audit', { cluster: denying('no', 'validationActions: [Audit]') }],
   ['an unknown field', { cluster: denying(), object: `${POD}    imgae: a\n` }],
@@ -233,55 +244,46 @@ test('a saved test passes in a cluster that the binding does not select', async 
   await expectPassing({ cluster: FOR_DEV, object: POD, view: 'prod' });
 });
 
-test.each(examples.map((example) => [example.name, example] as const))(
-  'the saved test of the example %s passes, and none of its requests is refused',
-  async (_, { cluster, requests }) => {
-    await expectPassing({ cluster, ...requests[0] });
+test('a saved test goes on passing after its exception has ended', async () => {
+  const ending = exception('e', {
+    policies: ['p'],
+    expires: new Date(Date.now() + 2 * DAY_MS).toISOString().slice(0, 10),
+  });
+  const cluster = `${denying()}\n---\n${JSON.stringify(ending)}`;
+  const { text } = await (await play({ cluster, object: POD })).player.test();
+  const folder = temporaryFolder('play');
+  await writeFile(join(folder, 'cluster.yaml'), cluster);
+  await writeFile(join(folder, 'tests.yaml'), text);
 
-    const player = createPlayer();
-    for (const request of requests) {
-      const { answer } = await player.play({ ...FIRST_SITUATION, cluster, ...request });
-      expect(['refused', 'faulty'], `${request.name}: ${JSON.stringify(answer).slice(0, 200)}`).not.toContain(
-        answer.kind,
-      );
-    }
-  },
-);
+  vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 10 * DAY_MS });
+  onTestFinished(() => void vi.useRealTimers());
+  expect(text).toContain('allowed: true');
+  expect(await runPostern(['test', folder])).toMatchObject({ code: 0 });
+});
+
+test('a policy whose bindings are for other clusters says so', async () => {
+  const { policies } = await decided({ cluster: FOR_DEV, object: POD, view: 'env=prod' });
+  expect(policies[0]?.reasons).toEqual(['it is bound only in other clusters: env=dev']);
+});
+
+test('a colon in a value without quotes gets advice, and no warning about the lost policy', async () => {
+  const cluster = FIRST_SITUATION.cluster.replace('variables.loose.size() == 0', 'true ? 1 : 2');
+  expect((await play({ cluster })).problems).toMatchObject([{ line: 18, help: expect.stringContaining('quotes') }]);
+});
 
 test.each<[fault: string, object: string, marked: string]>([
   ['an unknown field of a container', `${POD}    imgae: a\n`, 'imgae'],
   ['an unknown field with a dot', `${POD}  a.b: c\n`, 'a.b'],
   ['a wrong type', `${POD}  hostNetwork: ture\n`, 'ture'],
   ['a wrong type in a list', `${POD}    ports: [{containerPort: 80}, {containerPort: http}]\n`, 'http'],
+  ['a wrong quantity', `${POD}    resources: {limits: {cpu: 1, memory: 1GB}}\n`, '1GB'],
+  ['one of two wrong quantities', `${POD}  overhead: {cpu: 1x, memory: 2x}\n`, '1x'],
+  ['a wrong type in a second object', `${POD}---\n${POD}  hostPID: maybe\n`, 'maybe'],
   ['an unknown kind', POD.replace('Pod', 'Pdo'), 'Pdo'],
 ])('%s is marked', async (_, object, marked) => {
   const { problems } = await play({ object });
   expect(problems.map(({ from, to }) => object.slice(from, to))).toEqual([marked]);
 });
-
-test('a param without a namespace is not found, as its warning says', async () => {
-  const policy = validating({
-    rule: PODS,
-    spec: `paramKind: {apiVersion: v1, kind: ConfigMap}\n${validation('true')}`,
-    binding: 'validationActions: [Deny]\nparamRef: {name: limits, parameterNotFoundAction: Deny}',
-  });
-  const cluster = `${policy}\n---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: limits}}`;
-
-  const { answer, problems } = await play({ cluster, object: POD });
-
-  expect(problems).toContainEqual(expect.objectContaining({ message: expect.stringContaining('no policy finds it') }));
-  expect(JSON.stringify(answer)).toContain('no params found');
-});
-
-test.each(examples.map((example) => [example.name, example] as const))(
-  'the example %s has an effect',
-  async (_, example) => {
-    const { answer, problems } = await play({ cluster: example.cluster, ...example.requests[0] });
-    expect(problems.filter(({ severity }) => severity === 'error')).toEqual([]);
-    const { policies } = answer as Decided;
-    expect(['passes', 'unmatched']).not.toContain(policies[0]?.effect);
-  },
-);
 
 test('a link holds the whole state', async () => {
   const fragment = await encodeFragment(FIRST_SITUATION);

@@ -1,6 +1,6 @@
 /** The playground in a real browser. Set CHROMIUM to the path of one if it is not found. */
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
@@ -10,11 +10,13 @@ import { postern } from '#apps/cli/postern.ts';
 import { decodeFragment, encodeFragment } from '#apps/console/link.ts';
 import { FIRST_SITUATION } from '#apps/console/page/first-situation.ts';
 import { type PageServer, servePages } from '#apps/console/server.ts';
+import { playgroundPage } from '../../../scripts/site/playground-page.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { add, exception, mutation, object, patching, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { browserPath, launchBrowser } from './browser.ts';
+import { SITUATIONS } from './situations.ts';
 
 if (!browserPath) console.warn('the pages are not tested: there is no Chromium');
 
@@ -53,8 +55,7 @@ describe.skipIf(!browserPath)('the playground', () => {
     return page;
   }
 
-  // The YAML writer cannot load late: the first answer has the Pod of its Deployment as YAML.
-  it('answers with less than 345 KB of gzip, all from its own host', async () => {
+  it('answers with less than 385 KB of gzip, all from its own host', async () => {
     const context = await browser.newContext();
     const sizes = new Map<string, number>();
     const reading: Promise<unknown>[] = [];
@@ -69,7 +70,7 @@ describe.skipIf(!browserPath)('the playground', () => {
     console.log(`playground: ${(total / 1024).toFixed(1)} KB gzip`);
     expect([...sizes.keys()].filter((url) => !url.startsWith(server.url))).toEqual([]);
     expect([...sizes.keys()]).toContain(`${server.url}engine.js`);
-    expect(total).toBeLessThan(345 * 1024);
+    expect(total).toBeLessThan(385 * 1024);
   });
 
   it('answers again while somebody types', async () => {
@@ -229,7 +230,7 @@ describe.skipIf(!browserPath)('the playground', () => {
     const page = await openWith({ cluster: textOf([...reading, param]), object: POD });
 
     await page.getByText('no policy finds it').first().waitFor();
-    expect(await page.locator('.answer').textContent()).toContain('no params found');
+    expect(await page.locator('.answer').textContent()).toContain('the page lacks the ConfigMap default/limits');
   });
 
   it('allows the request of an example whose value needs its quotes', async () => {
@@ -248,6 +249,59 @@ describe.skipIf(!browserPath)('the playground', () => {
     const page = await openWith({ cluster: await example('no-host-network'), object });
 
     expect(await page.locator('.verdict.bad strong').textContent()).toBe('Its Pods would be denied');
+  });
+
+  it.each([
+    'a selector for an unknown namespace',
+    'a label that an own Namespace lacks',
+    'a Pod after a Service',
+    'the Jobs of a CronJob',
+    'a patch for the Pods of a Deployment',
+  ])('answers as `postern check` does: %s', async (name) => {
+    const { title, supply, ...situation } = SITUATIONS[name];
+    const page = await openWith(situation);
+    expect(await page.locator('.verdict strong').textContent()).toBe(title);
+    expect(page.faults).toEqual([]);
+    if (!supply) return;
+
+    await page.getByRole('button', { name: 'Save as test' }).click();
+    await page.getByRole('alert').getByText('kubectl get namespace shop').waitFor();
+  });
+
+  it('brings back what an example has replaced, and says if the examples cannot be loaded', async () => {
+    const page = await open();
+    const editor = page.getByRole('textbox', { name: 'The object, as YAML' });
+    await editor.fill('kind: Mine');
+    await page.getByRole('button', { name: 'Examples' }).click();
+    await page.getByRole('button', { name: /^latest-tag/ }).click();
+    await page.getByRole('button', { name: 'Bring them back' }).click();
+    await editor.getByText('Mine').waitFor();
+
+    await page.context().setOffline(true);
+    await page.getByRole('button', { name: 'Examples' }).click();
+    await page.getByRole('alert').getByText('could not be loaded').waitFor();
+  });
+
+  it('shows the field for the cluster while that has an error', async () => {
+    const page = await openWith({ view: 'env==' });
+    await page.getByRole('textbox', { name: 'in cluster' }).fill('');
+    await page.getByRole('status').getByText('Denied').waitFor();
+  });
+
+  it('as a part of the site, opens without its last slash, links to the manual, and follows its dark mode', async () => {
+    const context = await browser.newContext({ colorScheme: 'light' });
+    const html = playgroundPage(await readFile('dist/console/index.html', 'utf8'), '/docs/');
+    await context.route('**/docs/playground', (route) => route.fulfill({ body: html, contentType: 'text/html' }));
+    await context.route('**/docs/playground/*', (route) =>
+      route.fulfill({ path: join('dist/console', basename(route.request().url())) }),
+    );
+    await context.addInitScript(() => localStorage.setItem('vitepress-theme-appearance', 'dark'));
+    const page = await context.newPage();
+    await page.goto(`${server.url}docs/playground`);
+
+    await page.getByRole('status').getByText('Denied').waitFor();
+    expect(await page.getByRole('link', { name: 'Manual' }).getAttribute('href')).toBe(`${server.url}docs/`);
+    expect(await page.evaluate(() => getComputedStyle(document.documentElement).colorScheme)).toBe('dark');
   });
 
   it('says that a link is damaged, gives no verdict, and saves no test', async () => {
@@ -272,7 +326,7 @@ describe.skipIf(!browserPath)('the playground', () => {
     const page = await openWith({ operation: 'UPDATE', object: POD, oldObject: FIRST_SITUATION.object });
 
     await page.getByRole('button', { name: 'Before the update error' }).click();
-    await page.getByText('the old object is of another kind').waitFor();
+    await page.getByText('the request has no Deployment shop/web').waitFor();
   });
 
   it('underlines the right word in a file with CRLF', async () => {

@@ -1,5 +1,6 @@
 /** For the console: why a workload of an audit violates its policies, and an exception for it. */
 
+import type { ExplainedWorkload } from '#apps/console';
 import {
   dependsOnWriter,
   draftsFor,
@@ -8,7 +9,10 @@ import {
   type ExceptionDraftOptions,
   exceptionsOf,
   explainObjects,
+  judgeAll,
+  type ObjectResult,
   openTargets,
+  reportCopy,
   subjectsOfLine,
   workloadText,
 } from '#authoring/check';
@@ -36,11 +40,7 @@ const DRAFT_MS = 30 * DAY_MS;
  * `asked` has `cluster`, `kind`, `namespace` and `name`. It uses the policies of the cluster's audit, and the object that the cluster
  * has now. Without that object, it gives what the audit has recorded. Throws `InputError`.
  */
-export async function explainWorkload(
-  fleet: Fleet,
-  asked: Json,
-  io: Io,
-): Promise<{ readonly explanation: string; readonly draft: string }> {
+export async function explainWorkload(fleet: Fleet, asked: Json, io: Io): Promise<ExplainedWorkload> {
   const { store, project, archive } = fleet;
   const name = stringAt(asked, 'cluster');
   const [{ audit } = {}] = await readAudits(store, [name], io.now(), () => undefined);
@@ -58,16 +58,21 @@ export async function explainWorkload(
     view: { cluster: name, now: io.now() },
     taken: (await archive.policies(audit.view.digest)).exceptions?.map((one) => one.name) ?? [],
   };
-  const recorded = findings.map(({ result, policy, message }) => `${result}: ${policy}: ${message}\n`).join('');
-  const live = await fromCluster(workload, contextOf(project, name, cluster), compiled, options, io).catch(
-    (error: unknown) => {
-      if (!(error instanceof InputError)) throw error;
-      return { explanation: `The object could not be fetched: ${error.message}\n`, drafts: [] };
-    },
-  );
-  const drafts = live.drafts.length > 0 ? live.drafts : fromAudit(findings, compiled, options);
+  const { drafts: liveDrafts, ...live } = await fromCluster(
+    workload,
+    contextOf(project, name, cluster),
+    compiled,
+    options,
+    io,
+  ).catch((error: unknown) => {
+    if (!(error instanceof InputError)) throw error;
+    return { results: [], trace: '', drafts: [], problem: `The object could not be fetched: ${error.message}` };
+  });
+  const drafts = liveDrafts.length > 0 ? liveDrafts : fromAudit(findings, compiled, options);
   return {
-    explanation: `The audit of ${audit.time} found:\n${recorded}\n${live.explanation}`,
+    ...live,
+    auditedAt: audit.time,
+    audited: findings.map(({ result, policy, message }) => `${result}: ${policy}: ${message}`),
     draft: drafts.length > 0 ? draftsText(drafts) : '# None can be drafted.\n',
   };
 }
@@ -79,7 +84,7 @@ async function fromCluster(
   compiled: CompiledPolicies,
   options: ExceptionDraftOptions,
   io: Io,
-): Promise<{ readonly explanation: string; readonly drafts: readonly object[] }> {
+): Promise<Pick<ExplainedWorkload, 'results' | 'trace'> & { readonly drafts: readonly object[] }> {
   const { apiVersion, kind, namespace, name } = workload;
   const [version = '', group] = apiVersion.split('/').reverse();
   const resource = (group === undefined ? kind : `${kind}.${version}.${group}`).toLowerCase();
@@ -87,9 +92,9 @@ async function fromCluster(
   if (!/^[a-z][a-z0-9.-]*$/.test(resource)) throw new InputError("the workload's kind has no valid name");
   const subjects = await subjectsOfLine({ resource, namespace, name }, context, io);
   if (subjects.length === 0) throw new InputError(`the cluster no longer has the ${workloadText(workload)}`);
-  let explanation = '';
+  let trace = '';
   const add = (text: string | Uint8Array): void => {
-    explanation += String(text);
+    trace += String(text);
   };
   const captured: Io = { ...io, colours: false, out: add, err: add, progress: () => undefined };
   const cluster = { ...liveCluster(context, captured), subjects };
@@ -97,7 +102,9 @@ async function fromCluster(
   const targets = await openTargets({ ...scope, cluster }, [compiled], captured);
   await explainObjects(targets, { compiled }, { format: 'text', isWhole: false }, captured);
   const { drafts } = await draftsFor(targets, { compiled }, options, captured);
-  return { explanation, drafts: exceptionsOf(drafts, options) };
+  const results: ObjectResult[] = [];
+  for await (const batch of judgeAll(targets, { compiled }, captured)) results.push(...batch);
+  return { results: results.map((result) => reportCopy(result)), trace, drafts: exceptionsOf(drafts, options) };
 }
 
 /** An audit does not say which containers fail, so this draft covers all of them. */

@@ -1,18 +1,22 @@
 /** The answer: the verdict as a client of the cluster sees it, what changed, and what each policy did. */
 import { useEffect, useState } from 'preact/hooks';
+import { formatFinding, isSkipped, type ObjectResult } from '#authoring/check/results.ts';
 import type {
-  Decided,
   DiffLine,
   DocumentRange,
   EvaluationView,
   ExpressionView,
+  ObjectAnswer,
   PartView,
   PlaygroundAnswer,
   PolicyEffect,
   PolicyView,
+  RequestView,
 } from '../answer.ts';
 import type { PartReader } from '../editor/annotations.ts';
 import { CopyableText } from './copyable-text.tsx';
+import { answerTitle, verdictOf, worstFirst } from './verdicts.ts';
+import { Step } from './words.tsx';
 
 interface AnswerProps {
   readonly answer: PlaygroundAnswer;
@@ -22,77 +26,104 @@ interface AnswerProps {
   readonly readParts: PartReader;
   readonly onShow: (place: DocumentRange) => void;
   /** Sends another request. */
-  readonly onTry: (request: NonNullable<Decided['pod']>) => void;
-}
-
-export function answerTitle(answer: PlaygroundAnswer): { readonly title: string; readonly tone: string } {
-  switch (answer.kind) {
-    case 'faulty':
-      return { title: 'No answer yet', tone: 'none' };
-    case 'refused':
-      return { title: 'Refused before admission', tone: 'bad' };
-    case 'undecided':
-      return { title: 'Cannot decide', tone: 'warn' };
-    case 'decided':
-      if (!answer.allowed) return { title: 'Denied', tone: 'bad' };
-      if (answer.podObjection?.kind === 'denied') return { title: 'Its Pods would be denied', tone: 'bad' };
-      if (answer.podObjection?.kind === 'undecided') return { title: 'Its Pods are not checked', tone: 'warn' };
-      if (answer.podObjection || answer.client.some(({ kind }) => kind === 'warning'))
-        return { title: 'Allowed, with warnings', tone: 'warn' };
-      return { title: answer.changes.length > 0 ? 'Allowed and changed' : 'Allowed', tone: 'good' };
-  }
+  readonly onTry: (request: NonNullable<RequestView['fields']>) => void;
 }
 
 export function AnswerPane({ answer, isOutdated, milliseconds, ...actions }: AnswerProps) {
   const { title, tone } = answerTitle(answer);
+  const objects = answer.kind === 'judged' ? worstFirst(answer.objects) : [];
   return (
     <div class={`answer ${isOutdated ? 'outdated' : ''}`}>
       <div class={`verdict ${tone}`} role="status">
         <strong>{title}</strong>
         {isOutdated && <span class="time">before the errors</span>}
-        {!isOutdated && answer.kind === 'decided' && <span class="time">{milliseconds.toFixed(0)} ms</span>}
+        {!isOutdated && answer.kind === 'judged' && <span class="time">{milliseconds.toFixed(0)} ms</span>}
       </div>
       {answer.kind === 'faulty' && (
         <p class="hint">Correct the errors below the editors to see what the cluster answers.</p>
       )}
-      {(answer.kind === 'refused' || answer.kind === 'undecided') && <p class="hint">{answer.message}</p>}
-      {answer.kind === 'decided' && <Details answer={answer} {...actions} />}
+      {answer.kind === 'failed' && <p class="hint">{answer.message}</p>}
+      {objects.map((object, index) =>
+        objects.length === 1 ? (
+          <ObjectDetails key={index} object={object} {...actions} />
+        ) : (
+          <OneOfMany key={index} object={object} isOpen={index === 0} {...actions} />
+        ),
+      )}
     </div>
   );
 }
 
 type Actions = Pick<AnswerProps, 'readParts' | 'onShow' | 'onTry'>;
 
-function Details({ answer, ...actions }: { readonly answer: Decided } & Actions) {
-  const annotations = Object.entries(answer.auditAnnotations);
-  const { pod, patched } = answer;
-  const podObjection = answer.allowed ? answer.podObjection : undefined;
-  const tryPod = pod && (
-    <button type="button" class="link" onClick={() => actions.onTry(pod)}>
-      Try the Pod
-    </button>
+function OneOfMany({
+  object,
+  isOpen,
+  ...actions
+}: { readonly object: ObjectAnswer; readonly isOpen: boolean } & Actions) {
+  const { title, tone } = verdictOf(object.result);
+  return (
+    <details class="policy" open={isOpen}>
+      <summary>
+        <span class="name">{object.result.name}</span>
+        <span class={`badge ${tone}`}>{title}</span>
+      </summary>
+      <div class="answer">
+        <ObjectDetails object={object} {...actions} />
+      </div>
+    </details>
   );
+}
+
+function ObjectDetails({ object: { result, requests }, ...actions }: { readonly object: ObjectAnswer } & Actions) {
+  const [own] = requests.filter(({ dependent }) => dependent === undefined);
+  const client = own?.client ?? [];
+  const remarks = remarksOf(result, client.length > 0);
   return (
     <>
-      <pre class="terminal">
-        {answer.client.map(({ kind, text }) => (
-          <div key={text} class={kind}>
-            {text}
-          </div>
-        ))}
-      </pre>
-      {podObjection && (
-        <section>
-          <h3>Its Pods {tryPod}</h3>
-          <pre class="terminal">
-            <div class={podObjection.kind === 'denied' ? 'error' : 'warning'}>{podObjection.messages.join('\n')}</div>
-          </pre>
-        </section>
+      {client.length > 0 && (
+        <pre class="terminal">
+          {client.map(({ kind, text }) => (
+            <div key={text} class={kind}>
+              {text}
+            </div>
+          ))}
+        </pre>
       )}
-      {answer.changes.length > 0 && (
+      {remarks.length > 0 && (
+        <ul class="remarks">
+          {remarks.map((remark) => (
+            <li key={remark}>
+              <Step text={remark} />
+            </li>
+          ))}
+        </ul>
+      )}
+      {own && <OwnRequest request={own} {...actions} />}
+      {requests.map((request, index) => request !== own && <Dependent key={index} request={request} {...actions} />)}
+    </>
+  );
+}
+
+/** Lists the lines of `postern check`. With `hasClient`, kubectl's output has those about the object itself. */
+function remarksOf(result: ObjectResult, hasClient: boolean): readonly string[] {
+  if (isSkipped(result)) return [result.reason];
+
+  const { findings, notes = [], hints = [], assumedNamespace } = result;
+  const unsaid = findings.filter(({ dependent, action }) => !hasClient || dependent || action === 'Error');
+  const assumption = assumedNamespace ? ['It has no namespace, so this is the answer for `default`.'] : [];
+  return [...new Set([...unsaid.map(formatFinding), ...notes, ...hints, ...assumption])];
+}
+
+function OwnRequest({ request, ...actions }: { readonly request: RequestView } & Actions) {
+  const { changes, patched, policies, auditAnnotations } = request;
+  const annotations = Object.entries(auditAnnotations);
+  return (
+    <>
+      {changes.length > 0 && (
         <section>
           <h3>Changes</h3>
-          <Diff lines={answer.changes} />
+          <Diff lines={changes} />
         </section>
       )}
       {patched && (
@@ -103,18 +134,12 @@ function Details({ answer, ...actions }: { readonly answer: Decided } & Actions)
       )}
       <section>
         <h3>Policies</h3>
-        {answer.policies.length === 0 && (
-          <p class="hint">There is no policy in the cluster: paste one, or choose an example.</p>
+        {policies.length === 0 && (
+          <p class="hint">No policy has answered. If Cluster has none, paste one, or choose an example.</p>
         )}
-        {answer.policies.map((policy) => (
+        {policies.map((policy) => (
           <Policy key={`${policy.kind} ${policy.name}`} policy={policy} {...actions} />
         ))}
-        {pod && !podObjection && answer.policies.some(({ effect }) => effect === 'unmatched') && (
-          <p class="hint after">
-            Policies for Pods decide when the Pods are created.
-            {tryPod}
-          </p>
-        )}
       </section>
       {annotations.length > 0 && (
         <section>
@@ -130,6 +155,27 @@ function Details({ answer, ...actions }: { readonly answer: Decided } & Actions)
         </section>
       )}
     </>
+  );
+}
+
+/** What happens to an object that a controller would create. */
+function Dependent({ request, ...actions }: { readonly request: RequestView } & Actions) {
+  const { dependent, fields, changes, policies } = request;
+  return (
+    <section class="dependent">
+      <h3>
+        Its {dependent}s
+        {fields && (
+          <button type="button" class="link" onClick={() => actions.onTry(fields)}>
+            Try the {dependent}
+          </button>
+        )}
+      </h3>
+      {changes.length > 0 && <Diff lines={changes} />}
+      {policies.map((policy) => (
+        <Policy key={`${policy.kind} ${policy.name}`} policy={policy} {...actions} />
+      ))}
+    </section>
   );
 }
 
@@ -150,6 +196,7 @@ function Diff({ lines }: { readonly lines: readonly DiffLine[] }) {
 const EFFECTS: Readonly<Record<PolicyEffect, readonly [word: string, tone: string]>> = {
   denies: ['denies', 'bad'],
   fails: ['fails', 'bad'],
+  unchecked: ['not checked', 'warn'],
   warns: ['warns', 'warn'],
   audits: ['audits', 'warn'],
   changes: ['changes', 'info'],

@@ -1,6 +1,7 @@
 /** The channels of the store. Each has its history, and what one can do with it. */
 
 import { useEffect, useState } from 'preact/hooks';
+import { minuteInUtc } from '#authoring/output/table.ts';
 import { plural } from '#engine/values';
 import type { FleetMatrix, HistoryEntry } from '#fleet/operations';
 import { describeSuspension } from '#fleet/operations/rollout/suspensions.ts';
@@ -73,7 +74,7 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
         <h2>{name}</h2>
         <span class="about">
           revision {channel.revision}, {plural(clusters.length, 'cluster')}
-          {channel.expires !== undefined && `, expires ${channel.expires}`}
+          {channel.expires !== undefined && `, expires ${minuteInUtc(channel.expires)}`}
         </span>
         {channel.candidate && (
           <>

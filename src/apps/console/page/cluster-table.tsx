@@ -4,6 +4,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { plural } from '#engine/values';
 import type { MatrixRow } from '#fleet/operations';
 import {
+  outageLines,
   outageText,
   outageWarningLines,
   senderText,
@@ -16,6 +17,7 @@ import { formatTimeAgo } from './ages.ts';
 import { ClusterSearch, type ClustersProps, GroupName, STATE_TONES } from './cluster-state.tsx';
 import { useKeptState } from './kept-state.ts';
 import { ColumnHeads } from './table-head.tsx';
+import { Step } from './words.tsx';
 
 const COLUMNS = ['Cluster', 'State', 'Channel', 'Revision', 'Commit', 'Kubernetes', 'In an outage', 'Stored objects'];
 
@@ -34,11 +36,10 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
     const audit = auditOf(row);
     return [stateText(row), sender?.isSilent, channel, revision, kubernetes, outageText(row), audit?.state];
   };
-  const groups = clusterGroups(
-    clusters.filter((row) => matchesSearch(row, text)),
-    shown,
-    expanded,
-  );
+  const found = clusters.filter((row) => matchesSearch(row, text));
+  const groups = clusterGroups(found, shown, expanded);
+  // The sentence of a cluster that needs a fix is among the next steps.
+  const outages = [...outageLines(found.filter(({ fix }) => fix === undefined)), ...outageWarningLines(found)];
   return (
     <>
       {clusters.length >= LEAST_SEARCHED && (
@@ -65,12 +66,7 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
                     {row.commit === undefined ? '-' : <code>{shortCommit(row.commit)}</code>}
                   </td>
                   <td data-label="Kubernetes">{row.kubernetes ?? '-'}</td>
-                  <td
-                    data-label="In an outage"
-                    title={[row.outage?.summary ?? [], outageWarningLines([row])].flat().join('\n')}
-                  >
-                    {outageText(row)}
-                  </td>
+                  <td data-label="In an outage">{outageText(row)}</td>
                   {audits ? (
                     <AuditCell
                       audit={auditOf(row)}
@@ -87,6 +83,18 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
         </table>
         {groups.length === 0 && <p class="hint">No cluster matches.</p>}
       </section>
+      {outages.length > 0 && (
+        <section class="card overview outages">
+          <h3>In an outage</h3>
+          <ul>
+            {outages.map((line) => (
+              <li key={line}>
+                <Step text={line} />
+              </li>
+            ))}
+          </ul>
+        </section>
+      )}
     </>
   );
 }

@@ -3,7 +3,7 @@ import { sha256 } from 'hono/utils/crypto';
 import type { ObjectViolation } from '#fleet/report';
 import type { Audits } from '../matrix.ts';
 import type { PolicyDetails } from '../policy-details.ts';
-import type { CheckedFleet, CommandReply, ConfirmedRun } from '../replies.ts';
+import type { CheckedFleet, CommandReply, ConfirmedRun, ExplainedWorkload } from '../replies.ts';
 import type { FleetSituation } from '../situation.ts';
 import type { ObjectPresence } from '../workloads.ts';
 
@@ -38,16 +38,10 @@ export async function fetchPolicy(name: string, cluster: string): Promise<readon
   return (await ask('api/policy', JSON.stringify({ name, cluster }))) as readonly PolicyDetails[];
 }
 
-interface Explained {
-  readonly explanation: string;
-  /** YAML. */
-  readonly draft: string;
-}
-
 export async function fetchWorkloadExplanation(
   workload: Readonly<Record<'cluster' | 'kind' | 'namespace' | 'name', string>>,
-): Promise<Explained> {
-  return (await ask('api/workload', JSON.stringify(workload))) as Explained;
+): Promise<ExplainedWorkload> {
+  return (await ask('api/workload', JSON.stringify(workload))) as ExplainedWorkload;
 }
 
 export async function requestCommand(...args: readonly string[]): Promise<CommandReply> {

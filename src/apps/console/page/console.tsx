@@ -20,13 +20,8 @@ function Console() {
   const [filter, setFilter] = useKeptState<WorkloadFilter>('workloads', {});
   const [exemptionFilter, setExemptionFilter] = useKeptState<ExemptionFilter>('exemptions', {});
   const [command, setCommand] = useState<DialogCommand>();
-  const [age, setAge] = useState(0);
   const { status, checkedAt, fault, audits: foundAudits, exemptions, isChecking, check, checkAnew } = useFleetChecks();
 
-  const reload = (): void => {
-    setAge(age + 1);
-    checkAnew();
-  };
   const open = (next: View): void => {
     if (next !== view) addHistoryEntry();
     setView(next);
@@ -51,7 +46,7 @@ function Console() {
           postern <span>console</span>
         </h1>
         <span class="hint">
-          {checkedAt && `Last check at ${checkedAt.toLocaleTimeString()}. `}
+          {checkedAt && `Last check at ${checkedAt.toLocaleTimeString([], { timeZoneName: 'short' })}. `}
           {isChecking && 'Probing clusters…'}
         </span>
         <nav aria-label="Views">
@@ -61,7 +56,7 @@ function Console() {
             </button>
           ))}
         </nav>
-        <button type="button" onClick={reload}>
+        <button type="button" onClick={checkAnew}>
           Reload
         </button>
       </header>
@@ -101,14 +96,14 @@ function Console() {
         )}
         {audits && view === 'Workloads' && <StandingView audits={audits} filter={filter} onFilter={setFilter} />}
         {status && view === 'Channels' && <Channels status={status} onCommand={setCommand} />}
-        {status && view === 'Violations' && <Violations key={age} />}
+        {status && view === 'Violations' && <Violations checkedAt={checkedAt} />}
       </main>
       {command && (
         <CommandDialog
           command={command}
           onClose={(hasRun) => {
             setCommand(undefined);
-            if (hasRun) reload();
+            if (hasRun) checkAnew();
           }}
         />
       )}

@@ -1,5 +1,5 @@
 /** The engine as the page sees it: questions to a worker. */
-import type { PartView, Played } from '../answer.ts';
+import type { PartView, Played, SavedTest } from '../answer.ts';
 import type { EngineReply, Question } from '../engine.ts';
 import type { FleetSituation } from '../situation.ts';
 
@@ -7,7 +7,7 @@ export interface EngineClient {
   /** Answers the newest situation; those that are outdated before their turn comes get no answer. */
   play(situation: FleetSituation): void;
   parts(id: number): Promise<readonly PartView[]>;
-  test(): Promise<string | undefined>;
+  test(): Promise<SavedTest>;
 }
 
 /** `onAnswer` also gets the milliseconds that the answer took. */
@@ -31,7 +31,7 @@ export function startEngine(onAnswer: (played: Played, milliseconds: number) => 
       next = undefined;
       const started = performance.now();
       const played = await ask({ kind: 'play', situation }).catch(
-        ({ message }: Error): Played => ({ problems: [], answer: { kind: 'undecided', message } }),
+        ({ message }: Error): Played => ({ problems: [], answer: { kind: 'failed', message } }),
       );
       onAnswer(played, performance.now() - started);
     }

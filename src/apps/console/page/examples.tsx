@@ -1,6 +1,7 @@
 /** The policies that ship with postern, each with the requests of its tests. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { FleetSituation } from '../situation.ts';
+import { EXAMPLES_URL } from './site.ts';
 
 /** The file `examples.json`, which the build makes. */
 export interface Example {
@@ -24,10 +25,13 @@ interface ExamplesProps {
 export function Examples({ onChoose, onClose }: ExamplesProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [examples, setExamples] = useState<readonly Example[]>();
+  const [hasFailed, setFailed] = useState(false);
   const [words, setWords] = useState('');
   useEffect(() => {
     dialog.current?.showModal();
-    void fetch('examples.json').then(async (response) => setExamples(await response.json()));
+    fetch(EXAMPLES_URL)
+      .then((response) => response.json())
+      .then(setExamples, () => setFailed(true));
   }, []);
   const found = (examples ?? []).filter(({ name, category, what }) => {
     const text = `${name} ${category} ${what}`.toLowerCase();
@@ -53,6 +57,11 @@ export function Examples({ onChoose, onClose }: ExamplesProps) {
         </button>
       </header>
       <div class="list">
+        {hasFailed && (
+          <p class="hint" role="alert">
+            The examples could not be loaded. Check your network, and open them again.
+          </p>
+        )}
         {examples && found.length === 0 && <p class="hint">No example has these words.</p>}
         {categories.map((category) => (
           <section key={category}>

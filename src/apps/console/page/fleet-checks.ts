@@ -10,7 +10,7 @@ const PAUSE_MS = 30_000;
 
 export interface Findings {
   readonly status?: CheckedFleet;
-  /** When `status` was probed. Absent while it is that of the store alone. */
+  /** When the check began that has probed `status`, so nothing is older. Absent while it is that of the store alone. */
   readonly checkedAt?: Date;
   /** Why the last check has failed. `status` is then that of an earlier one. */
   readonly fault?: string | undefined;
@@ -41,10 +41,11 @@ function createChecker(show: (found: Partial<Findings>) => void): Checker {
   let timer: ReturnType<typeof setTimeout> | undefined;
 
   const probe = async (): Promise<void> => {
+    const checkedAt = new Date();
     // The store answers at once; an unreachable cluster only after its timeout.
     if (isFirst) show({ status: await readFleet(false) });
     isFirst = false;
-    show({ status: await readFleet(true), checkedAt: new Date(), fault: undefined });
+    show({ status: await readFleet(true), checkedAt, fault: undefined });
   };
   const asResult = (error: Error): Error => error;
 

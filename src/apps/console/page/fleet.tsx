@@ -1,4 +1,5 @@
 /** The first view: whether the fleet is well, what to do next, and what each cluster enforces. */
+import { minuteInUtc } from '#authoring/output/table.ts';
 import type { FleetMatrix } from '#fleet/operations';
 import { shortCommit, shownState } from '#fleet/report/status-words.ts';
 import { STATES } from '../matrix.ts';
@@ -97,7 +98,7 @@ function Published({ name, channel }: { readonly name: string; readonly channel:
       {commit !== undefined && `, commit ${shortCommit(commit)}`}
       {createdAt !== '' && `, published ${formatTimeAgo(createdAt)}`}.
       {candidate && ` A ${candidate.shadow ? 'shadow' : 'canary'} is being tried.`}
-      {expires !== undefined && ` It expires at ${expires}.`}
+      {expires !== undefined && ` It expires at ${minuteInUtc(expires)}.`}
     </p>
   );
 }

@@ -2,15 +2,19 @@
 import { render } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { KNOWN_VERSIONS } from '#engine/kubernetes';
-import type { Decided, DocumentRange, ExpressionView, Played, PlaygroundAnswer } from '../answer.ts';
+import type { DocumentRange, ExpressionView, ObjectAnswer, Played, PlaygroundAnswer, SavedTest } from '../answer.ts';
 import { encodeFragment } from '../link.ts';
 import type { DocumentName, FleetSituation } from '../situation.ts';
-import { AnswerPane, answerTitle } from './answer-pane.tsx';
+import { AnswerPane } from './answer-pane.tsx';
 import { copyText } from './copyable-text.tsx';
 import { EditorPane } from './editor-pane.tsx';
 import { startEngine } from './engine-client.ts';
 import { type Example, type ExampleRequest, Examples } from './examples.tsx';
+import { FIRST_SITUATION } from './first-situation.ts';
 import { keepDraft, type Opening, readOpening } from './opening.ts';
+import { followSiteTheme, ICON_URL, MANUAL_URL } from './site.ts';
+import { answerTitle, worstFirst } from './verdicts.ts';
+import { Step } from './words.tsx';
 
 /** The panes; a narrow screen shows one at a time. */
 type View = 'cluster' | 'request' | 'answer';
@@ -37,6 +41,11 @@ function Playground({ first, isLinkDamaged }: Opening) {
   const shown = situation.operation === 'UPDATE' ? version : 'object';
   const [selected, setSelected] = useState<DocumentRange>();
   const [requests, setRequests] = useState<readonly ExampleRequest[]>([]);
+  // What somebody has written stays at hand after an example or a Pod has taken its place.
+  const [isEdited, setEdited] = useState(
+    first.cluster !== FIRST_SITUATION.cluster || first.object !== FIRST_SITUATION.object,
+  );
+  const [replaced, setReplaced] = useState<FleetSituation>();
   const engine = useMemo(
     () =>
       startEngine((played, milliseconds) => {
@@ -55,10 +64,21 @@ function Playground({ first, isLinkDamaged }: Opening) {
   }, [situation]);
 
   const change = (changes: Partial<FleetSituation>): void => setSituation((before) => ({ ...before, ...changes }));
+  const edit = (document: DocumentName, text: string): void => {
+    setEdited(true);
+    change({ [document]: text });
+  };
   /** Changes texts that editors show. */
   const replace = (changes: Partial<FleetSituation>): void => {
+    if (isEdited) setReplaced(situation);
+    setEdited(false);
     change(changes);
     setRevision((before) => before + 1);
+  };
+  const restore = (earlier: FleetSituation): void => {
+    replace(earlier);
+    if (!isEdited) setReplaced(undefined);
+    setEdited(true);
   };
   const tryRequest = ({ name: _, ...request }: ExampleRequest): void => replace(request);
   const choose = ({ name, cluster, requests: given }: Example): void => {
@@ -74,7 +94,7 @@ function Playground({ first, isLinkDamaged }: Opening) {
   const problemsOf = (document: DocumentName) => played?.problems.filter((one) => one.document === document) ?? [];
   const isOutdated = played?.answer.kind === 'faulty' && lastAnswer !== undefined;
   const answer = isOutdated ? lastAnswer : played?.answer;
-  const values = useMemo(() => (played?.answer.kind === 'decided' ? inlineValues(played.answer) : []), [played]);
+  const values = useMemo(() => (played?.answer.kind === 'judged' ? inlineValues(played.answer.objects) : []), [played]);
   const heading = answer ? answerTitle(answer) : { title: '…', tone: 'none' };
   const { title, tone } = isOutdated ? OLD_ANSWER : heading;
   const errorMark = (...documents: readonly DocumentName[]) =>
@@ -87,7 +107,15 @@ function Playground({ first, isLinkDamaged }: Opening) {
         <Header situation={situation} onChange={change} onChoose={choose} onNotice={setNotice} readTest={engine.test} />
         {notice !== undefined && (
           <p class="notice" role="alert">
-            {notice}
+            <Step text={notice} />
+          </p>
+        )}
+        {replaced && (
+          <p class="notice">
+            Your own texts were replaced.
+            <button type="button" class="link" onClick={() => restore(replaced)}>
+              Bring them back
+            </button>
           </p>
         )}
       </div>
@@ -109,7 +137,7 @@ function Playground({ first, isLinkDamaged }: Opening) {
             label="What the cluster has, as YAML"
             text={situation.cluster}
             revision={revision}
-            onText={(cluster) => change({ cluster })}
+            onText={(text) => edit('cluster', text)}
             problems={useMemo(() => problemsOf('cluster'), [played])}
             values={values}
             readParts={engine.parts}
@@ -137,7 +165,7 @@ function Playground({ first, isLinkDamaged }: Opening) {
             label={`${OBJECTS[shown]}, as YAML`}
             text={situation[shown]}
             revision={revision}
-            onText={(text) => change({ [shown]: text })}
+            onText={(text) => edit(shown, text)}
             problems={useMemo(() => problemsOf(shown), [played, shown])}
             selected={selected?.document === shown ? selected : undefined}
           />
@@ -159,8 +187,9 @@ function Playground({ first, isLinkDamaged }: Opening) {
   );
 }
 
-/** One value for each expression: a policy can be evaluated several times, for bindings, params and passes. */
-function inlineValues({ policies }: Decided): readonly ExpressionView[] {
+/** One value for each expression: a policy can be evaluated several times, for objects, bindings, params and passes. */
+function inlineValues(objects: readonly ObjectAnswer[]): readonly ExpressionView[] {
+  const policies = worstFirst(objects).flatMap(({ requests }) => requests.flatMap((request) => request.policies));
   const byPlace = new Map<number, ExpressionView>();
   for (const expression of policies.flatMap(({ evaluations }) => evaluations.flatMap((one) => one.expressions))) {
     const at = expression.place?.from;
@@ -177,7 +206,7 @@ interface FieldsProps {
 interface HeaderProps extends FieldsProps {
   readonly onChoose: (example: Example) => void;
   readonly onNotice: (text: string) => void;
-  readonly readTest: () => Promise<string | undefined>;
+  readonly readTest: () => Promise<SavedTest>;
 }
 
 function Header({ situation, onChange, onChoose, onNotice, readTest }: HeaderProps) {
@@ -193,16 +222,17 @@ function Header({ situation, onChange, onChoose, onNotice, readTest }: HeaderPro
     setTimeout(() => setCopied(false), 2000);
   };
   const saveTest = async (): Promise<void> => {
-    const text = await readTest();
-    if (text === undefined) onNotice('No test was saved, because the policies have not decided this request.');
-    else save('tests.yaml', text);
+    const test = await readTest();
+    if ('obstacle' in test) onNotice(test.obstacle);
+    else save('tests.yaml', test.text);
   };
   return (
     <header class="top">
       <h1>
-        <img src="icon.svg" alt="" width="20" height="20" />
+        <img src={ICON_URL} alt="" width="20" height="20" />
         postern <span>playground</span>
       </h1>
+      {MANUAL_URL && <a href={MANUAL_URL}>Manual</a>}
       <label class="field">
         <span>Kubernetes</span>
         <select
@@ -260,7 +290,7 @@ function RequestFields({ situation, onChange }: FieldsProps) {
         <span>in groups</span>
         <input value={situation.groups} onInput={({ currentTarget }) => onChange({ groups: currentTarget.value })} />
       </label>
-      {/postern\/clusters|postern\.dev\//.test(situation.cluster) && (
+      {(situation.view !== '' || /postern\/clusters|postern\.dev\//.test(situation.cluster)) && (
         <label>
           <span>in cluster</span>
           <input
@@ -317,4 +347,5 @@ function ExampleRequests({ requests, situation, onChoose }: ExampleRequestsProps
 
 // Somebody puts another link into the address of this tab.
 addEventListener('hashchange', () => location.reload());
+followSiteTheme();
 render(<Playground {...(await readOpening())} />, document.body);

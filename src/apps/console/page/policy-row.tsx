@@ -21,7 +21,7 @@ const ACTIONS: Readonly<Record<MatrixCell['action'], readonly [words: string, to
   warn: ['warns', 'warn'],
   audit: ['only audits', 'info'],
   mutate: ['mutates', 'info'],
-  removed: ['is being removed', 'none'],
+  none: ['is not enforced yet', 'none'],
   suspended: ['is suspended', 'none'],
 };
 

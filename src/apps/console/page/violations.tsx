@@ -15,7 +15,8 @@ import { WorkloadTable } from './workload-table.tsx';
 const FILTERS = ['cluster', 'policy', 'namespace', 'action'] as const;
 type Filters = Partial<Record<(typeof FILTERS)[number], string>>;
 
-export function Violations() {
+/** It reads the records again after each check of the fleet, whose time is `checkedAt`. */
+export function Violations({ checkedAt }: { readonly checkedAt: Date | undefined }) {
   const [days, setDays] = useKeptState('days', '7');
   const [summary, setSummary] = useState<Summary>();
   const [fault, setFault] = useState<string>();
@@ -32,7 +33,7 @@ export function Violations() {
     return () => {
       isCurrent = false;
     };
-  }, [days]);
+  }, [days, checkedAt]);
   const objects = summary?.objects ?? [];
   const patches = (summary?.patches.workloads ?? []).map((row) => ({ ...row, action: 'Patch' }));
   const asShown = (row: ObjectViolation): Filters => ({ ...row, action: showAction(row) });
