@@ -48,8 +48,8 @@ export async function requireOwnCluster(
 ): Promise<string> {
   const { record, sender: sendsProbes } = connectionOf(name, cluster);
   const uid = await uidOf(client).catch((error: unknown) => {
-    // Before store format 6, only a sender that probes got the right to read the uid, so others may lack it. If one
-    // that probes lacks it, a restore may just not have reached its role yet, so the check is not skipped.
+    // Somebody who runs `facts push` or `facts watch` with a kubeconfig may have rights for the facts alone. If a
+    // sender that probes lacks the right, a restore may just not have reached its role yet, so the check is not skipped.
     if (hasCode(error, 'forbidden') && !sendsProbes) return '';
     throw error;
   });

@@ -52,6 +52,9 @@ export interface SectionLayout {
   readonly otherAuthorizers: boolean;
 }
 
+/** The member `facts` of each snapshot, base and document of changes that is written. */
+export const SNAPSHOT_VERSION = 8;
+
 /** This section is never rendered: a snapshot has its Secrets sealed, in a member of their own (see `secrets.ts`). */
 const SECRETS_SECTION = paramsSection('v1/Secret');
 
@@ -139,7 +142,7 @@ export interface WholeOptions {
   readonly notes?: JsonObject;
 }
 
-/** Renders a whole snapshot, in the form that `readSnapshot` reads. `head.facts` selects the version. */
+/** Renders a whole snapshot, in the form that `readSnapshot` reads. */
 export function wholeText(layout: SectionLayout, { head, notes = {} }: WholeOptions): Pieces {
   const { scope, sections, otherAuthorizers } = layout;
   const { narrowing: _, ...storedScope } = scope;
@@ -153,23 +156,12 @@ export function wholeText(layout: SectionLayout, { head, notes = {} }: WholeOpti
   const rbac: JsonMembers = RBAC_RESOURCES.map((resource) => [resource, sectionText(rbacSection(resource))]);
   const objects = (scope.lookups ?? []).map((_, index) => sectionText(objectsSection(index)));
 
-  // Readers require `objects` from version 3 on, so version 8 has it even without look-ups.
-  const needsObjects = scope.lookups !== undefined || head['facts'] === 8;
-
   const members: [string, Pieces][] = jsonMembers({ ...head, scope: storedScope, created: createdOf(layout) });
   if (scope.namespaces) members.push(['namespaces', sectionText(NAMESPACES_SECTION)]);
   members.push(['params', joinMembers([...params, ...jsonMembers({ ...layout.notes, ...notes })])]);
-  if (needsObjects) members.push(['objects', listText(objects)]);
+  members.push(['objects', listText(objects)]);
   if (scope.access) members.push(['rbac', joinMembers([...rbac, ...jsonMembers({ otherAuthorizers })])]);
   return joinMembers(members);
-}
-
-/**
- * Returns the oldest version of the snapshot's format (its member `facts`) that can hold this layout, provided that no
- * source is old or incomplete. Look-ups need version 3.
- */
-export function versionOf({ scope }: SectionLayout): 2 | 3 {
-  return scope.lookups ? 3 : 2;
 }
 
 /**

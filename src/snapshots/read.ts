@@ -5,10 +5,9 @@
 
 import type { Provider } from '#compiler/webhook';
 import { type JsonObject, objectAt, parseJson } from '#engine/values';
-import { FIRST_FORMAT } from '#runtime/bundle';
 import { type FactsScope, senderNoteEntry } from '#runtime/facts';
 import { contentsOf } from './contents.ts';
-import { layOutSections, toBuffer, versionOf, wholeText } from './document.ts';
+import { layOutSections, SNAPSHOT_VERSION, toBuffer, wholeText } from './document.ts';
 import { directReader, type Lister } from './listing.ts';
 import { listsOf } from './lists.ts';
 import { plainSecrets } from './secrets.ts';
@@ -47,10 +46,7 @@ export async function readFacts(
     ...(secrets !== undefined && { 'v1/Secret': parseJson(secrets) }),
     ...(sources.length > 0 && senderNoteEntry({ sources: [...sources] })),
   };
-  const text = wholeText(layout, {
-    head: { facts: sources.length > 0 ? FIRST_FORMAT.sourceStates : versionOf(layout) },
-    notes,
-  });
+  const text = wholeText(layout, { head: { facts: SNAPSHOT_VERSION }, notes });
 
   return {
     document: objectAt(parseJson(toBuffer(text).toString())) ?? {},

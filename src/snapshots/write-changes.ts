@@ -18,7 +18,6 @@
  *
  * "Head" here means the document under the snapshot's own key (`StoredHead`), and not the store's `head.json`.
  */
-import { FIRST_FORMAT } from '#runtime/bundle';
 import {
   isBaseOf,
   isBaseStored,
@@ -28,7 +27,7 @@ import {
   type StoredBase,
   storeBase,
 } from './base.ts';
-import { layOutSections, renderChanges, type SectionLayout, versionOf, wholeText } from './document.ts';
+import { layOutSections, renderChanges, type SectionLayout, SNAPSHOT_VERSION, wholeText } from './document.ts';
 import { type SnapshotLimits, usageOf } from './limits.ts';
 import { excessOf, type Packed, pack, packWithin, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
@@ -48,92 +47,124 @@ export interface ChangesWriter {
   forgetBase(): void;
 }
 
-/** Creates a writer for one cluster. It remembers its base and the etags of both slots from one write to the next. */
-export function changesWriter(): ChangesWriter {
-  let base: StoredBase | undefined;
+/** What a writer remembers from one write to the next. */
+interface WriterState {
+  base: StoredBase | undefined;
   /** The etag of this writer's last snapshot. While the store has it, the bases in `slotEtags` may be overwritten. */
-  let headEtag: string | undefined;
-  let slotEtags: SlotEtags = [];
+  headEtag: string | undefined;
+  slotEtags: SlotEtags;
+}
 
-  /** Stores the tables as a new base, in the slot not in use. Resolves to `undefined` if another writer was first. */
-  const renewBase = async (
-    { sealed }: SealedDraft,
-    layout: SectionLayout,
-    time: string,
-    target: SnapshotTarget,
-    limits: SnapshotLimits,
-  ): Promise<StoredBase | undefined> => {
-    const { store, name, now } = target;
+/** What one write works with. */
+interface Turn {
+  readonly draft: SealedDraft;
+  readonly layout: SectionLayout;
+  /** The time that the snapshot states. */
+  readonly time: string;
+  readonly target: SnapshotTarget;
+  readonly limits: SnapshotLimits;
+}
 
-    // Track changes afresh. The old base is useless without its changes, so forget it even if the upload fails.
-    // A change that is also in the new base is sent twice, which does no harm.
-    base = undefined;
-    for (const { changed } of tablesIn(layout)) changed.clear();
-
-    const firstMembers = { time, facts: versionOf(layout), ...sealed };
-    const packed = packWithin(tablesIn(layout), limits, () => wholeText(layout, { head: firstMembers }));
-    await refuseOversized(packed, limits, target, time);
-
-    const slot = otherSlot(target);
-    base = await storeBase(store, name, { slot, etag: slotEtags[slot], layout, sealed, packed }, now);
-    if (base) slotEtags[slot] = base.etag;
-    return base;
-  };
-
-  /** Stores a document of changes, after a new base if the last one cannot be kept. */
-  const writeChanges: ChangesWriter['write'] = async (draft, target, limits) => {
-    const layout = layOutSections(draft);
-    const time = snapshotTime(commonTime(draft.contents, target.now), target);
-
-    const changesSince = ({ reference, packedSize }: StoredBase): Packed => {
-      const usage = usageOf(tablesIn(layout), packedSize, limits);
-      const sender = { ...noteOf(draft, target), ...(usage && { usage }) };
-
-      // `time`, `facts` and `base` must come first, in this order (`runtime/facts/beginning.ts`).
-      return pack(renderChanges(layout, { time, facts: FIRST_FORMAT.sourceStates, base: reference, sender }));
-    };
-
-    // Keep the base if the changes can express all that differs, are cheaper than a new base, and fit the limits.
-    const lastBase = base;
-    const changesSinceLast = lastBase && isBaseOf(lastBase, layout, draft) ? changesSince(lastBase) : undefined;
-    const keepsBase =
-      lastBase &&
-      changesSinceLast &&
-      isWorthSending(changesSinceLast, lastBase) &&
-      excessOf(changesSinceLast, limits) === 0;
-
-    const usedBase = keepsBase ? lastBase : await renewBase(draft, layout, time, target, limits);
-    if (!usedBase) return undefined;
-
-    const changes = keepsBase ? changesSinceLast : changesSince(usedBase);
-    usedBase.sentChangesBytes += changes.size;
-    return putHead(target, changes.bytes);
-  };
+/** Creates a writer for one cluster. */
+export function changesWriter(): ChangesWriter {
+  const state: WriterState = { base: undefined, headEtag: undefined, slotEtags: [] };
 
   return {
     forgetBase() {
-      base = undefined;
+      state.base = undefined;
     },
 
     async write(draft, target, limits) {
-      const { store, name, head, now } = target;
-      // If the snapshot or its base is not the one that this writer stored, forget the base, and look at both slots.
-      const isOwnHead = headEtag !== undefined && head.etag === headEtag;
-      const isSoleWriter = isOwnHead && (!base || (await isBaseStored(store, name, base, now)));
-      if (!isSoleWriter) {
-        base = undefined;
-        headEtag = undefined;
-        slotEtags = await readSlots(store, name, slotEtags);
-      }
-
       // Without a slot that is safe to write, store one whole document. That needs none, and frees both for the next
       // turn.
-      const hasFreeSlot = isSoleWriter || slotEtags[otherSlot(target)] === undefined;
-      const written = await (hasFreeSlot ? writeChanges : writeWholeSnapshot)(draft, target, limits);
-      headEtag = written?.etag;
+      const written = (await hasSafeSlot(state, target))
+        ? await writeChanges(state, draft, target, limits)
+        : await writeWholeSnapshot(draft, target, limits);
+
+      state.headEtag = written?.etag;
       return written;
     },
   };
+}
+
+/** Whether the two rules allow a write to the slot that is not in use. Starts anew if another writer was at work. */
+async function hasSafeSlot(state: WriterState, target: SnapshotTarget): Promise<boolean> {
+  if (await isSoleWriter(state, target)) return true;
+
+  // Rule 2: forget the base. Rule 1: the etags that are read now count only after our next snapshot.
+  state.base = undefined;
+  state.headEtag = undefined;
+  state.slotEtags = await readSlots(target.store, target.name, state.slotEtags);
+
+  const isEmpty = state.slotEtags[otherSlot(target)] === undefined;
+  return isEmpty;
+}
+
+/** Whether the stored snapshot and its base are those that this writer stored last. */
+async function isSoleWriter({ base, headEtag }: WriterState, target: SnapshotTarget): Promise<boolean> {
+  const { store, name, head, now } = target;
+  if (headEtag === undefined || head.etag !== headEtag) return false;
+
+  return base === undefined || isBaseStored(store, name, base, now);
+}
+
+/** Stores a document of changes, after a new base if the last one cannot be kept. */
+async function writeChanges(
+  state: WriterState,
+  draft: SealedDraft,
+  target: SnapshotTarget,
+  limits: SnapshotLimits,
+): Promise<StoredHead | undefined> {
+  const time = snapshotTime(commonTime(draft.contents, target.now), target);
+  const turn = { draft, layout: layOutSections(draft), time, target, limits };
+
+  const sinceLastBase = state.base && changesThatKeep(state.base, turn);
+  if (state.base && sinceLastBase) return putChanges(state.base, sinceLastBase, target);
+
+  const newBase = await renewBase(state, turn);
+  return newBase && putChanges(newBase, packChanges(newBase, turn), target);
+}
+
+/** Returns the changes since `base` if they express all that differs, are cheaper than a new base, and fit the limits. */
+function changesThatKeep(base: StoredBase, turn: Turn): Packed | undefined {
+  if (!isBaseOf(base, turn.layout, turn.draft)) return undefined;
+
+  const changes = packChanges(base, turn);
+  return isWorthSending(changes, base) && excessOf(changes, turn.limits) === 0 ? changes : undefined;
+}
+
+function packChanges({ reference, packedSize }: StoredBase, { draft, layout, time, target, limits }: Turn): Packed {
+  const usage = usageOf(tablesIn(layout), packedSize, limits);
+  const sender = { ...noteOf(draft, target), ...(usage && { usage }) };
+
+  // `time`, `facts` and `base` must come first, in this order (`runtime/facts/beginning.ts`).
+  return pack(renderChanges(layout, { time, facts: SNAPSHOT_VERSION, base: reference, sender }));
+}
+
+function putChanges(base: StoredBase, changes: Packed, target: SnapshotTarget): Promise<StoredHead | undefined> {
+  base.sentChangesBytes += changes.size;
+  return putHead(target, changes.bytes);
+}
+
+/** Stores the tables as a new base, in the slot not in use. Resolves to `undefined` if another writer was first. */
+async function renewBase(state: WriterState, turn: Turn): Promise<StoredBase | undefined> {
+  const { draft, layout, time, target, limits } = turn;
+  const { sealed } = draft;
+
+  // Track changes afresh. The old base is useless without its changes, so forget it even if the upload fails.
+  // A change that is also in the new base is sent twice, which does no harm.
+  state.base = undefined;
+  for (const { changed } of tablesIn(layout)) changed.clear();
+
+  const head = { time, facts: SNAPSHOT_VERSION, ...sealed };
+  const packed = packWithin(tablesIn(layout), limits, () => wholeText(layout, { head }));
+  await refuseOversized(packed, limits, target, time);
+
+  const slot = otherSlot(target);
+  const upload = { slot, etag: state.slotEtags[slot], layout, sealed, packed };
+  state.base = await storeBase(target.store, target.name, upload, target.now);
+  if (state.base) state.slotEtags[slot] = state.base.etag;
+  return state.base;
 }
 
 /**

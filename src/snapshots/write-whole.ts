@@ -5,9 +5,8 @@
  */
 
 import type { JsonObject } from '#engine/values';
-import { FIRST_FORMAT } from '#runtime/bundle';
 import { type SenderNote, senderNoteEntry } from '#runtime/facts';
-import { layOutSections, type Pieces, type SectionLayout, versionOf, wholeText } from './document.ts';
+import { layOutSections, type Pieces, type SectionLayout, SNAPSHOT_VERSION, wholeText } from './document.ts';
 import { type SnapshotLimits, usageOf } from './limits.ts';
 import { type Packed, packWithin, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
@@ -31,8 +30,7 @@ export async function writeWholeSnapshot(
   // Build the note anew in each rendering: `packWithin` may have left out a namespace, which the note must name.
   const render = (usageNote: SenderNote): Pieces => {
     const note = { ...noteOf(draft, target), ...usageNote };
-    const version = note.sources ? FIRST_FORMAT.sourceStates : versionOf(layout);
-    return textWithNote(layout, { time, facts: version, ...draft.sealed }, note);
+    return textWithNote(layout, { time, facts: SNAPSHOT_VERSION, ...draft.sealed }, note);
   };
   const packWith = (usageNote: SenderNote): Packed => packWithin(tablesIn(layout), limits, () => render(usageNote));
   const packed = withUsage(packWith({}), layout, limits, packWith);

@@ -1,6 +1,6 @@
 /** What the recordings since 0.6.0 share. `release` is what `testRelease` gives to `more`. */
 import fs from 'node:fs';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { LAST_RELEASE } from '../support/releases.ts';
 import { RUNS_ALL } from '../support/runs-all.ts';
@@ -104,6 +104,15 @@ export function completeProject({ at }, project) {
   const options = { recursive: true, force: false, filter: (path) => !path.endsWith('violations') };
   for (const name of ['postern.yaml', '.postern', 'store', 'fleet', 'policies', 'postern-clusters'])
     fs.cpSync(at(name), at(`${project}/${name}`), options);
+}
+
+/** Puts the documents that the release's Pods have uploaded into the store of a project. */
+export function storeUploads({ at, read }, project = '.') {
+  for (const { path, body } of JSON.parse(read('requests.json')).filter(({ method }) => method === 'PUT')) {
+    const file = at(path.replace(/^\/v1\/store\/\w+/, `${project}/store`));
+    fs.mkdirSync(dirname(file), { recursive: true });
+    fs.writeFileSync(file, Buffer.from(body, 'base64'));
+  }
 }
 
 /** Declares a test for each frozen project. It leaves the project upgraded. */

@@ -1,10 +1,11 @@
-/** Store format 5: joined clusters, a rotation, a local copy, an inventory, and the signed requests of their Pods. */
+/** Store format 5: joined clusters, a rotation, a local copy, an inventory, and the uploads of their Pods. */
 
 import fs from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { readSigningKey, signedStore } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
+import { storeUploads } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
 /**
@@ -31,9 +32,8 @@ async function afterInit({ at, read }) {
   );
 }
 
-function more({ postern, json, read, at, serve, send, verdict, expectRecorded, recorded }) {
-  const requests = JSON.parse(read('requests.json'));
-  const replay = ({ path, method, headers, body }) => send(path, method, headers, body && Buffer.from(body, 'base64'));
+function more({ postern, json, read, at, serve, verdict, expectRecorded, recorded }) {
+  const documentOfProd = () => JSON.parse(read('store/clusters/prod.json').split('\n')[1]);
   const tokens = () => Promise.all(['violator, with the first token', 'violator'].map(verdict));
 
   it('its project for GitOps can be upgraded', async () => {
@@ -42,19 +42,11 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
     expect([read('gitops/postern.yaml'), fs.existsSync(at('gitops/postern/postern.mjs'))]).toEqual([before, true]);
   });
 
-  it('the requests of its senders and of its local copy get their answers', async () => {
+  it('the records of its local copy are reported', async () => {
     fs.renameSync(at('store'), at('kept-store'));
     fs.renameSync(at('recorded-store'), at('store'));
     await serve(0);
-    for (const one of requests) {
-      const { status, headers, bytes } = await replay(one);
-      const stored = () => fs.readFileSync(at(one.path.replace(/^\/v1\/store\/\w+/, 'store')));
-      expect([status, 'postern-store' in headers], one.path).toEqual([one.status, true]);
-      if (status === 200) expect(bytes.equals(stored()), one.path).toBe(true);
-      if (one.method === 'PUT') expect(stored().toString('base64')).toBe(one.body);
-      if (status !== 304) expect(headers.etag).toMatch(/^"[A-Za-z\d+/=]*"$/);
-    }
-    expect((await replay(requests.find(({ method }) => method === 'PUT'))).status).toBe(412);
+    storeUploads({ at, read });
     expectRecorded('report of edge', (await json('report --cluster edge', [0, 3])).policies);
     fs.rmSync(at('store'), { recursive: true });
     fs.renameSync(at('kept-store'), at('store'));
@@ -74,11 +66,12 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
   });
 
   it('the report of its sender ends the first token and key', async () => {
+    const { keys: keysInRotation } = documentOfProd();
     fs.copyFileSync(at('probe-after-rotation.gz'), at('store/probes/prod.json.gz'));
     await json('sync --allow-stale', [0], recorded.rotatedAfterSeconds / 86_400);
     await serve(0);
-    const reads = await Promise.all(requests.filter(({ path }) => path.endsWith('/clusters/prod.json')).map(replay));
-    expect([...(await tokens()), reads[0].status, reads[1].status]).toEqual([404, false, 200, 404]);
+    const { keys } = documentOfProd();
+    expect([...(await tokens()), keys]).toEqual([404, false, keysInRotation.slice(1)]);
   });
 
   it('its inventory gives the impact of a change', async () => {

@@ -3,12 +3,13 @@
 import fs from 'node:fs';
 import { expect, it } from 'vitest';
 import { textOf } from './kept-names.ts';
+import { storeUploads } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
 const FIXTURE = 'test/compat/fixtures/0.5.0';
 const DAY_SECONDS = 86_400;
 
-function more({ postern, json, read, at, serve, send, verdict, expectRecorded, recorded }) {
+function more({ postern, json, read, at, serve, verdict, expectRecorded, recorded }) {
   const restoreStore = () => {
     fs.rmSync(at('store'), { recursive: true });
     fs.cpSync(`${FIXTURE}/store`, at('store'), { recursive: true });
@@ -21,14 +22,8 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
     expect(read('gitops/postern.yaml')).toBe(before);
   });
 
-  it('the requests of its senders and of its local copy get their answers', async () => {
-    await serve(60 / DAY_SECONDS);
-    for (const { path, method, headers, body, status } of JSON.parse(read('requests.json'))) {
-      const sent = body && Buffer.from(body, 'base64');
-      const reply = await send(path, method, headers, sent);
-      const stored = fs.readFileSync(at(path.replace(/^\/v1\/store\/\w+/, 'store')));
-      expect([reply.status, stored.equals(sent || reply.bytes)], path).toEqual([status, true]);
-    }
+  it('the records of its local copy are reported', async () => {
+    storeUploads({ at, read });
     expectRecorded('report of edge', (await json('report --cluster edge', [0, 3], 60 / DAY_SECONDS)).policies);
   });
 

@@ -55,15 +55,6 @@ function more(release) {
     expectAnswer(repeated, status, text);
   });
 
-  it('the requests of its sender get their answers', async () => {
-    const requests = JSON.parse(read('requests.json'));
-    const headers = { 'postern-store': expect.any(String), etag: expect.stringMatching(/^"[A-Za-z\d+/=]*"$/) };
-
-    expect(await onPlatform(release, 'lambda', requests[0].time, requests)).toMatchObject(
-      requests.map(({ status }) => ({ status, isStored: true, headers })),
-    );
-  });
-
   // Later recordings have such projects too.
   if (RUNS_ALL) testProjectUpgrades(release);
 

@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { expectNames } from './kept-names.ts';
@@ -14,7 +14,7 @@ import {
   DAY_MS,
   HEADERS,
   KEY,
-  onPlatform,
+  storeUploads,
   testAnswers,
   testLogLines,
   testProjectUpgrades,
@@ -23,7 +23,6 @@ import { kept, testRelease } from './recorded-release.ts';
 
 const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/0.7.0/${name}.json`, 'utf8'));
 const { written, later, reviews } = frozen('reviews');
-const UPLOADS = frozen('requests');
 
 const EARLY = callsOf(reviews.filter(({ isLater }) => !isLater));
 const STATES = [
@@ -41,11 +40,7 @@ function addProjects(release) {
     fs.cpSync(at(name), at(`later/${name}`), { recursive: true });
     fs.cpSync(at(name), at(`rolled/${name}`), { recursive: true, filter: (path) => !path.endsWith('violations') });
   }
-  for (const { path, body } of UPLOADS.filter((upload) => upload.body)) {
-    const file = at(path.replace('/v1/store/prod', 'later/store'));
-    fs.mkdirSync(dirname(file), { recursive: true });
-    fs.writeFileSync(file, Buffer.from(body, 'base64'));
-  }
+  storeUploads(release, 'later');
 }
 
 function more(release) {
@@ -69,14 +64,6 @@ function more(release) {
     ['why deploy/web -n shop -C rolled', [0], 3],
   ])('%s', async (line, codes, days) => {
     expect(await json(line, codes, days)).toEqual(kept(release.recorded.json[`${line} -o json`]));
-  });
-
-  it('the requests of its sender get their answers', async () => {
-    const headers = { 'postern-store': expect.any(String), etag: expect.stringMatching(/^"[A-Za-z\d+/=]*"$/) };
-
-    expect(await onPlatform(release, 'worker', UPLOADS.at(-1).time, UPLOADS)).toMatchObject(
-      UPLOADS.map(({ status }) => ({ status, isStored: true, headers })),
-    );
   });
 
   it('a finding keeps the fields and the ID that it has in the cluster', async () => {

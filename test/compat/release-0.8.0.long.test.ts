@@ -3,13 +3,12 @@
  * and a roll-up. In `later`, a source of params is old, and a third revision reads more than its last state has.
  */
 import fs from 'node:fs';
-import { expect, it } from 'vitest';
+import { it } from 'vitest';
 import {
   afterInit,
   callsOf,
   completeProject,
   KEY,
-  onPlatform,
   testAnswers,
   testLaterCommands,
   testLogLines,
@@ -19,7 +18,6 @@ import { testRelease } from './recorded-release.ts';
 
 const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/0.8.0/${name}.json`, 'utf8'));
 const { written, later, reviews } = frozen('reviews');
-const UPLOADS = frozen('requests');
 
 const STATES = [
   { project: '.', time: written, calls: callsOf(reviews.filter(({ isLater }) => !isLater)) },
@@ -38,12 +36,6 @@ function more(release) {
   testLogLines(release);
   testLaterCommands(release);
   testProjectUpgrades(release);
-
-  it('the requests of its sender get their answers', async () => {
-    const replies = await onPlatform(release, 'worker', UPLOADS.at(-1).time, UPLOADS);
-
-    expect(replies).toMatchObject(UPLOADS.map(({ status }) => ({ status, isStored: true })));
-  });
 
   it('a sync takes the clusters as its own, and a suspension of that release can be rolled back over and ended', async () => {
     await serve(0);

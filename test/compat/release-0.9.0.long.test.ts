@@ -9,7 +9,6 @@ import {
   callsOf,
   completeProject,
   KEY,
-  onPlatform,
   testAnswers,
   testLaterCommands,
   testLogLines,
@@ -18,15 +17,10 @@ import { testRelease } from './recorded-release.ts';
 
 const frozen = (name) => JSON.parse(fs.readFileSync(`test/compat/fixtures/0.9.0/${name}.json`, 'utf8'));
 const { written, reviews } = frozen('reviews');
-const UPLOADS = frozen('requests');
 
 function addProjects(release) {
   afterInit(release);
-  for (const project of ['rolled', 'requested']) completeProject(release, project);
-
-  // The sender's requests begin before its first upload.
-  for (const folder of ['facts', 'probes', 'audits', 'inventories'])
-    fs.rmSync(release.at(`requested/store/${folder}`), { recursive: true, force: true });
+  completeProject(release, 'rolled');
 }
 
 function more(release) {
@@ -35,14 +29,6 @@ function more(release) {
   testAnswers(release, [{ project: '.', time: written, calls: callsOf(reviews) }]);
   testLogLines(release);
   testLaterCommands(release);
-
-  it('the requests of its sender get their answers', async () => {
-    const replies = await onPlatform(release, 'worker', UPLOADS.at(-1).time, UPLOADS, 'requested');
-
-    expect(replies).toMatchObject(
-      UPLOADS.map(({ status, method }) => ({ status, ...(method === 'PUT' && { isStored: true }) })),
-    );
-  });
 
   it('a sync takes the clusters as its own, and a rollback goes back to the revision without `isMask`', async () => {
     await serve(0);

@@ -18,7 +18,3 @@ export const RELEASES = [
 
 /** The release before this tree. Each run of `.ci/run` upgrades from it, and goes back to it. */
 export const [LAST_RELEASE] = RELEASES;
-
-export function commitOf(version: string): string {
-  return RELEASES.find((release) => release.version === version).commit;
-}

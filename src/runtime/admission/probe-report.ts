@@ -18,11 +18,11 @@ export interface ProbeReport {
   readonly store?: string;
   /** The revision that it took from its reserve, if it has lately started without its store. */
   readonly reserve?: number;
-  /** The newest store format that it reads. Only for a probe with `PROBE_FORMAT`, and absent before format 8. */
+  /** The newest store format that it reads. */
   readonly format?: number;
-  /** Its policies have attestors. Only for a probe with `PROBE_FORMAT`, and absent before format 10. */
+  /** Its policies have attestors. */
   readonly attestors?: true;
-  /** The public keys that it trusts, separated by commas. Only for a probe with `PROBE_FORMAT`. */
+  /** The public keys that it trusts, separated by commas. */
   readonly keys?: string;
 }
 
@@ -62,7 +62,7 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
   };
 }
 
-/** A probe with this annotation gets the `format`. Other probes keep the answer that they have always had. */
+/** A function of 0.16.0 reports `format`, `attestors` and `keys` only to a probe with this annotation. */
 export const PROBE_FORMAT = 'postern/probe-format';
 
 /** A probe with this annotation makes the function call its registries. */

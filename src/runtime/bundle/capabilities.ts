@@ -33,8 +33,6 @@ export const FIRST_FORMAT = {
   exceptionsFromMutations: 8,
   /** The severities and categories of policies, in a bundle. */
   policyClasses: 8,
-  /** The sources of a snapshot fail alone, and a snapshot can have a base. */
-  sourceStates: 8,
 
   /** A range of policy names in the name of an entry: `from-` and `before-`. */
   nameRanges: 9,

@@ -16,8 +16,8 @@
  * - Version 3 adds `objects`, for look-ups.
  * - Version 8 has the same sections. Its sender's note names `sources` that are old or incomplete.
  *
- * `snapshots/document.ts` writes these documents. Released functions refuse an unknown version or member, so a writer
- * may use a new one only after its readers have said that they know it (`snapshots/writer.ts`).
+ * `snapshots/document.ts` writes version 8. Released functions refuse an unknown version or member, so a new one needs
+ * a new store format.
  */
 
 import { labelsOf, parseSelector, selectorMatches } from '#engine/kubernetes';

@@ -1,13 +1,13 @@
-/** A project of 0.15.0 that never syncs goes through the upgrade and back, with the commands that the manual names. */
+/** A project of the last release that never syncs goes through the upgrade and back, with the commands that the manual names. */
 import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import { policy } from '../../support/fixtures/manifests.ts';
-import { commitOf } from '../../support/releases.ts';
+import { LAST_RELEASE } from '../../support/releases.ts';
 import { oldRelease } from '../harness/old-release.ts';
 import { listOf } from '../harness/project.ts';
 import { borrow, expectVerdicts, pod, startOnNode } from './outage-project.ts';
 
-const earlier = await oldRelease(commitOf('0.15.0'));
+const earlier = await oldRelease(LAST_RELEASE.commit);
 const manual = await readFile('docs/operate/upgrade.md', 'utf8');
 
 const UNTAGGED = { ...pod('untagged'), spec: { containers: [{ name: 'app', image: 'app' }] } };
@@ -34,7 +34,7 @@ function forbidPod(project, name) {
   return project.write('policies/own.json', listOf(policy('pod-name', `object.metadata.name != '${name}'`, options)));
 }
 
-/** A project of 0.15.0 whose `latest-tag` denies. In that release, the policy has `failurePolicy: Ignore`. */
+/** A project of the last release whose `latest-tag` denies. */
 async function startOldProject(cluster) {
   const project = await startOnNode(cluster, '', earlier);
   await project.run(`sed -i '/validationActions/s/\\[.*\\]/[Deny]/' policies/latest-tag/binding.yaml`);

@@ -1,12 +1,10 @@
-/** What an outage does to a project that sets nothing, on each platform, on old clusters, and after an upgrade. */
+/** What an outage does to a project that sets nothing, on each platform and on old clusters. */
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { startLambdaHost } from '../../hosts/lambda.ts';
 import { lambdaRuntime } from '../../hosts/lambda-runtime.ts';
 import { startWorkerHost } from '../../hosts/worker.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
-import { commitOf } from '../../support/releases.ts';
-import { oldRelease } from '../harness/old-release.ts';
 import { listOf, openShell } from '../harness/project.ts';
 import { programsOf, startVersion } from '../harness/releases.ts';
 import { borrow, create, expectVerdicts, pod, startOnNode } from './outage-project.ts';
@@ -137,30 +135,4 @@ it('the runbook opens a cluster of `connect` that has a prefilter, and gives it 
   await apply();
   await stopFunction();
   await expectVerdicts(cluster, objects, ['refused', 'admitted']);
-});
-
-const earlier = await oldRelease(commitOf('0.15.0'));
-
-it.skipIf(!earlier)('a project of 0.15.0 switches at its first plain sync that reaches the function', async () => {
-  const cluster = await borrow();
-  const project = await startOnNode(cluster, '--context prod', earlier);
-  const objects = [pod('bad'), pod('good')];
-  await project.write('policies/own.json', listOf(NO_BAD_PODS));
-  await project.run(`${earlier} sync`);
-
-  await project.run('postern sync --no-publish && postern sync --refresh');
-  await project.stopFunction();
-  expect(await project.run('postern sync', 1)).toContain('is postponed');
-  await expectVerdicts(cluster, objects, ['admitted', 'admitted']);
-
-  let stopFunction = await project.start(`${earlier} serve`);
-  expect(await project.run('postern sync')).toMatch(/from now on.*check --outage.*failClosed: false/s);
-  await expectVerdicts(cluster, objects, ['denied', 'admitted']);
-  await stopFunction();
-  await expectVerdicts(cluster, objects, ['refused', 'admitted']);
-
-  stopFunction = await project.start(`${earlier} serve`);
-  expect(await project.run(`${earlier} sync`)).toContain('fail: closed to open');
-  await stopFunction();
-  await expectVerdicts(cluster, objects, ['admitted', 'admitted']);
 });

@@ -36,7 +36,7 @@ const VERDICTS = {
   facts: ['mutated', 'denied'],
 };
 
-export async function verdict({ api }, name, space = 'default') {
+async function verdict({ api }, name, space = 'default') {
   const path = `api/v1/namespaces/${space}/configmaps?dryRun=All`;
   const { status, text } = await api.send('POST', path, object('ConfigMap', name, space));
   if (status === 201) return JSON.parse(text).metadata.annotations?.mark ? 'mutated' : 'admitted';
@@ -44,7 +44,7 @@ export async function verdict({ api }, name, space = 'default') {
 }
 
 /** A project that the command `old` has made, with a running function. `prodSettings` are further ones of that cluster. */
-export async function openFleet(old, prodSettings = {}, initFlags = '') {
+export async function openFleet(old, prodSettings, initFlags) {
   const [dev, prod] = await Promise.all([1, 2].map(() => borrowCluster()));
   for (const cluster of [dev, prod]) {
     cluster.api = connect({ url: cluster.url, token: 'admin' });
@@ -113,14 +113,10 @@ export async function upgrade(fleet) {
   await step('function', () => deploy().then(stopOldFunction));
   await step('sender', async () => {
     await stopOldSender();
-    // Without these settings, prod would be pending until a sync has given it the new defaults.
-    await run(
-      'for name in prefilter mutateFirst; do grep -q ^$name: postern.yaml || echo "$name: false" >> postern.yaml; done',
-    );
     await startSender();
     await run('postern doctor --all');
   });
   await step('sync', () => run(`${asAdministrator} ${last}`));
   expect(await run(`postern doctor --all && postern verify && ${asAdministrator} sync`)).not.toContain('apply');
-  return { ...traffic, step };
+  return traffic;
 }

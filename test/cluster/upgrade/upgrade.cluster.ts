@@ -2,14 +2,12 @@
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startBucket } from '../../hosts/common.ts';
-import { policy } from '../../support/fixtures/manifests.ts';
 import { LAST_RELEASE } from '../../support/releases.ts';
-import { RUNS_ALL } from '../../support/runs-all.ts';
 import { oldRelease } from '../harness/old-release.ts';
 import { listOf } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
 import { startNeighbours } from '../order/neighbours.ts';
-import { openFleet, upgrade, verdict } from './fleet.ts';
+import { openFleet, upgrade } from './fleet.ts';
 import { banImages, deniedBy, JOIN_MESH, startPodTraffic, WITH_SIDECAR, WITHOUT_SIDECAR } from './pods.ts';
 import { GIT, teamOf } from './team.ts';
 
@@ -37,8 +35,7 @@ it(`a fleet of ${LAST_RELEASE.version} gives no wrong verdict in its upgrade and
   // Unlike the dry runs of the traffic, this leaves a record.
   const createShop = (exitCode) => run('kubectl --context prod run shop-1 --image shop:1 --labels mesh=true', exitCode);
 
-  // As in a project that began before that setting.
-  await run(`sed -i '/^mutateFirst:/d' postern.yaml`);
+  await run(`echo 'mutateFirst: false' >> postern.yaml`);
   await run(`git init -qb main; ${old} add privileged-containers default-resource-requests --deny`);
   await write('policies/mesh.json', listOf(JOIN_MESH));
   await write('policies/images.json', listOf(banImages('miner:1')));
@@ -59,7 +56,7 @@ it(`a fleet of ${LAST_RELEASE.version} gives no wrong verdict in its upgrade and
     expect(await merge('Upgrade')).toMatch(/istio-sidecar-injector mutates pods before postern.*`mutateFirst: true`/);
   });
 
-  // `upgrade` has written `false`. Without that line, the default holds.
+  // Without that line, the default holds.
   await run(`sed -i '/^mutateFirst:/d' postern.yaml`);
   await run(`${GIT} add .; ${GIT} commit -qm 'Mutate first'`);
 
@@ -100,23 +97,9 @@ it(`a fleet of ${LAST_RELEASE.version} gives no wrong verdict in its upgrade and
   );
 
   await step('switch back', { batch: WITHOUT_SIDECAR }, async () => {
-    await run(`${GIT} revert --no-edit HEAD; echo 'mutateFirst: false' >> postern.yaml`);
+    await run(`${GIT} revert --no-edit HEAD`);
     expect(await merge('Mutate last')).not.toContain('suspended');
     expect(await mutators()).toBe('istio-sidecar-injector postern zzz-postern');
     await run('postern doctor --all && postern verify');
   });
-});
-
-it.runIf(RUNS_ALL)('clusters that 0.1.0 has set up are taken over without a wrong verdict', async ({ skip }) => {
-  const fleet = await openFleet((await oldRelease('ff4c1a5')) ?? skip());
-  const { old, dev, run, write } = fleet;
-  await run(`${old} sync`);
-  const { step } = await upgrade(fleet);
-
-  await write('policies/more.json', listOf(policy('more', "object.metadata.name != 'more'")));
-  await step('publish', () => run('postern sync'));
-  await soon(async () => expect(await verdict(dev, 'more')).toBe('denied'));
-
-  await step('rollback', () => run('postern rollback stable'));
-  await soon(async () => expect(await verdict(dev, 'more')).toBe('mutated'));
 });

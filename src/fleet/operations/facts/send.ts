@@ -23,7 +23,7 @@ import { existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, lastDeliveryOf } from '../documents/connection.ts';
 import { returnIfUnusable } from '../documents/reports.ts';
 import type { Fleet } from '../fleet.ts';
-import { assumedRoutings, withWholeParams } from './older-snapshot.ts';
+import { assumedRoutings } from './older-snapshot.ts';
 import { askReadLimit, type ReadLimit } from './read-limit.ts';
 
 export interface SentFacts {
@@ -170,5 +170,5 @@ export function providedScope(routings: readonly { readonly facts?: FactsScope }
 
 async function snapshotScope(fleet: Fleet, name: string, cluster: Cluster): Promise<FactsScope> {
   if (cluster.routings) return providedScope(cluster.routings, connectionOf(name, cluster).secretParams);
-  return withWholeParams(providedScope(await assumedRoutings(fleet, name, cluster)));
+  return providedScope(await assumedRoutings(fleet, name, cluster));
 }

@@ -7,14 +7,7 @@
  */
 
 import type { Needs } from '#engine/policy';
-import {
-  decodeReview,
-  encodeReview,
-  PROBE_FORMAT,
-  type ProbeReport,
-  probeWarnings,
-  registryWarnings,
-} from '#runtime/admission';
+import { decodeReview, encodeReview, type ProbeReport, probeWarnings, registryWarnings } from '#runtime/admission';
 import { DOCUMENT_FORMAT } from '#runtime/bundle';
 import { FactError, type FactSource, type FactsScope, paramNeedOf, separateNeeds, sourcesOf } from '#runtime/facts';
 import type { RegistryReport } from '#runtime/images';
@@ -54,13 +47,12 @@ export async function answerProbe(
   const failures = scope && (await describeFailures(source, sampleNeeds(scope, namespace)));
   const facts = failures && refused ? withRefusal(failures, refused.time) : failures;
 
-  // These are reported only to a probe that asks for the format in its object.
-  const asked = text.includes(PROBE_FORMAT) && {
+  const abilities = {
     format: DOCUMENT_FORMAT,
     ...(hasAttestors && { attestors: true as const }),
     ...(trusted && { keys: trusted.join(',') }),
   };
-  const warnings = [...probeWarnings({ ...report, ...facts, ...asked }), ...registryWarnings(registries)];
+  const warnings = [...probeWarnings({ ...report, ...facts, ...abilities }), ...registryWarnings(registries)];
   return {
     kind: 'allowed',
     body: encodeReview(review, {

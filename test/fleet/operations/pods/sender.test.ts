@@ -74,10 +74,10 @@ it('sends the facts of a cluster whose record and channel are of b642035', async
   const named = (...names) =>
     names.map((name) => expect.objectContaining({ metadata: expect.objectContaining({ name }) }));
   expect(JSON.parse(gunzipSync((await world.store.get(factsKey('prod'))).bytes))).toMatchObject({
-    facts: 2,
+    facts: 8,
     time: expect.any(String),
     namespaces: named('default', 'kube-system'),
-    params: { 'v1/ConfigMap': named('p', 'next') },
+    params: { 'v1/ConfigMap': named('p') },
   });
 });
 

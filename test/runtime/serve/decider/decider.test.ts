@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterVersion } from '#engine/kubernetes';
-import { loadEngine, PROBE_FORMAT, PROBE_REGISTRIES, parseProbeReport } from '#runtime/admission';
+import { loadEngine, PROBE_REGISTRIES, parseProbeReport } from '#runtime/admission';
 import { encodeBundle, gzip, toBytes } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
 import { policies, validating } from '../../../support/fixtures/policies.ts';
@@ -311,7 +311,7 @@ describe('the report of a probe', () => {
   ])('of a bundle with $name', async ({ attestors, asks = '', says }) => {
     const registryFetch = async () => new Response('{}');
     const { decide } = await deciderWith({ compiled: { attestors }, registryFetch });
-    const { warnings } = await decide({ probe, text: review({ name: `${PROBE_FORMAT} ${asks}` }) });
+    const { warnings } = await decide({ probe, text: review({ name: `probe ${asks}` }) });
 
     expect(warnings.filter((text) => /attestors|registry/.test(text))).toEqual(
       says.map((text) => expect.stringMatching(text)),

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { PROBE_FORMAT, parseProbeReport } from '#runtime/admission';
+import { parseProbeReport } from '#runtime/admission';
 import { FactError } from '#runtime/facts';
 import { OldSourceError } from '#runtime/serve/decider/old-facts.ts';
 import { answerProbe } from '#runtime/serve/decider/probe.ts';
@@ -75,16 +75,9 @@ it.each([
     refused: { time: 0 },
     says: { facts: `${REFUSAL}; down` },
   },
-  { name: 'it does not ask for the format', hasAttestors: true, says: {} },
-  { name: 'it asks for the format', text: review({ name: PROBE_FORMAT }), says: { format: 11 } },
-  {
-    name: 'it asks, and there are attestors',
-    text: review({ name: PROBE_FORMAT }),
-    hasAttestors: true,
-    says: { format: 11, attestors: true },
-  },
+  { name: 'there are attestors', hasAttestors: true, says: { attestors: true } },
 ])('a probe is admitted with its report, if $name', async ({ name: _, says, ...task }) => {
-  expect(await reportOf(task)).toEqual({ ...REPORT, ...says });
+  expect(await reportOf(task)).toEqual({ ...REPORT, format: 11, ...says });
 });
 
 it('a probe tries each fact of the scope, in a namespace that the cluster has unless the policy names one', async () => {
