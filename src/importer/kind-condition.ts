@@ -14,46 +14,79 @@ import { isOneOf, kindIsOneOf, type MatchedRequest, requestString } from './requ
 /** Builds the condition that a selector matches a request which the rule for this resource has let through. */
 type Coverage = (selector: KindSelector, resource: Resource) => IrExpr;
 
+/** A resource that the policy's rules match, with the condition under which the selectors match its requests. */
+interface ResourceCase {
+  readonly resource: MatchedRequest['resources'][number];
+  readonly condition: IrExpr;
+}
+
 /**
- * Builds the condition that one of the selectors matches the request. It makes a test for each matched resource, and
- * then looks for the shortest way to choose among them.
+ * Builds the condition that one of the selectors matches the request. It makes a condition for each matched resource,
+ * and then takes the first of these forms that can choose among them, because that is the shortest:
+ *
+ * 1. `<condition>`, if all resources have the same.
+ * 2. `request.kind.kind in ["Pod", "Service"]`
+ * 3. `request.resource.group != "apps" || <the condition for the resources of that group>`
+ * 4. `<is the first resource> && <its condition> || <is the second resource> && <its condition> || …`
  */
-export function kindTest(
+export function kindCondition(
   selectors: readonly KindSelector[],
   subject: MatchedRequest,
   covers: Coverage = coversRequest,
 ): IrExpr {
-  const { resources } = subject;
-  const rows = resources.map((resource) => ({
+  const cases = subject.resources.map((resource) => ({
     resource,
-    test: or(...selectors.map((selector) => covers(selector, resource))),
+    condition: or(...selectors.map((selector) => covers(selector, resource))),
   }));
-  if (rows.every(({ test }) => same(test, rows[0]?.test ?? TRUE))) return rows[0]?.test ?? FALSE;
+  return chooseAmong(cases, subject);
+}
 
-  // The kind alone is enough if each test is a constant, and resources of one kind agree.
-  const isByKind = rows.every(
-    ({ resource, test }) =>
-      resource.resource !== '*' &&
-      resource.subresource === '' &&
-      test.kind === 'literal' &&
-      rows.every((other) => other.resource.kind !== resource.kind || same(other.test, test)),
+function chooseAmong(cases: readonly ResourceCase[], subject: MatchedRequest): IrExpr {
+  return (
+    commonCondition(cases) ?? chooseByKind(cases, subject) ?? chooseByGroup(cases, subject) ?? chooseByResource(cases)
   );
-  if (isByKind)
-    return kindIsOneOf(subject, unique(rows.filter(({ test }) => test.value).map(({ resource }) => resource.kind)));
+}
 
-  // Often only the rules of one group let too much through, and the others need not be named.
-  const [group = '*', otherGroup] = unique(
-    rows.filter(({ test }) => test.value !== true).map((row) => row.resource.group),
-  );
-  const isOneGroup = otherGroup === undefined && resources.every((matched) => matched.group !== '*');
-  const ofGroup = resources.filter((matched) => matched.group === group);
-  if (isOneGroup && ofGroup.length < resources.length)
-    return or(
-      buildComparison(requestString('resource', 'group'), '!=', group),
-      kindTest(selectors, { ...subject, resources: ofGroup }, covers),
-    );
+function commonCondition([first, ...others]: readonly ResourceCase[]): IrExpr | undefined {
+  if (!first) return FALSE;
+  return others.every(({ condition }) => same(condition, first.condition)) ? first.condition : undefined;
+}
 
-  return or(...rows.map(({ resource, test }) => and(isRequestFor(resource, resources), test)));
+/** The kind alone is enough if each condition is a constant, and resources of one kind agree. */
+function chooseByKind(cases: readonly ResourceCase[], subject: MatchedRequest): IrExpr | undefined {
+  const isDecidedByKind = ({ resource, condition }: ResourceCase): boolean =>
+    resource.resource !== '*' &&
+    resource.subresource === '' &&
+    condition.kind === 'literal' &&
+    cases.every((other) => other.resource.kind !== resource.kind || same(other.condition, condition));
+  if (!cases.every(isDecidedByKind)) return undefined;
+
+  const matchedKinds = cases.filter(alwaysMatches).map(({ resource }) => resource.kind);
+  return kindIsOneOf(subject, unique(matchedKinds));
+}
+
+/** Often only the rules of one group let too much through, and the others need not be named. */
+function chooseByGroup(cases: readonly ResourceCase[], subject: MatchedRequest): IrExpr | undefined {
+  const groupOf = ({ resource }: ResourceCase): string => resource.group;
+  const [group, ...otherGroups] = unique(cases.filter((one) => !alwaysMatches(one)).map(groupOf));
+  const hasWildcardGroup = cases.map(groupOf).includes('*');
+  if (group === undefined || otherGroups.length > 0 || hasWildcardGroup) return undefined;
+
+  const ofGroup = cases.filter((one) => groupOf(one) === group);
+  if (ofGroup.length === cases.length) return undefined;
+
+  const isOtherGroup = buildComparison(requestString('resource', 'group'), '!=', group);
+  const resources = ofGroup.map(({ resource }) => resource);
+  return or(isOtherGroup, chooseAmong(ofGroup, { ...subject, resources }));
+}
+
+function chooseByResource(cases: readonly ResourceCase[]): IrExpr {
+  const all = cases.map(({ resource }) => resource);
+  return or(...cases.map(({ resource, condition }) => and(isRequestFor(resource, all), condition)));
+}
+
+function alwaysMatches({ condition }: ResourceCase): boolean {
+  return condition.value === true;
 }
 
 /**

@@ -19,7 +19,7 @@ export interface KindSelector {
 }
 
 export interface Resource extends KindSelector {
-  /** The plural name. `*` if it is not known: a condition must then test the kind (kind-test.ts). */
+  /** The plural name. `*` if it is not known: a condition must then test the kind (kind-condition.ts). */
   readonly resource: string;
   /** `undefined` if it is not known. */
   readonly namespaced: boolean | undefined;

@@ -5,7 +5,7 @@
  * YAML is cut at lines that start with `---`, before it is parsed.
  */
 import { type Json, JsonError, parseJson, withBareNumbers } from '#engine/values';
-import { MAX_YAML_DEPTH } from './yaml-events.ts';
+import { MAX_YAML_DEPTH } from './yaml-faults.ts';
 
 export interface DocumentText {
   readonly text: string;

@@ -2,7 +2,8 @@
  * Parses YAML in kubectl's dialect. kubectl's parser descends from libyaml, and accepts texts that YAML 1.2 refuses or reads otherwise.
  * Each such place is rewritten into YAML 1.2 with the same meaning, and the text is parsed again.
  */
-import { COLLECTION_STYLE, EVENT_ID, type Event, parseEvents, SCALAR_STYLE, YAMLException } from 'js-yaml';
+import { COLLECTION_STYLE, EVENT_ID, type Event, SCALAR_STYLE, type ScalarEvent } from 'js-yaml';
+import { type OpenConstruct, openConstructOf, type ParserFault, tryParse } from './yaml-faults.ts';
 
 /** A document that cannot be read. `offset` is the place of the fault in its text. */
 export class SyntaxFault extends Error {
@@ -29,7 +30,6 @@ interface Rewrite {
   readonly text: string;
 }
 
-export const MAX_YAML_DEPTH = 200;
 /** Bounds the characters that are parsed again after rewrites. */
 const MAX_REPARSED = 200_000_000;
 
@@ -39,14 +39,18 @@ export function parseYaml(given: string): Parsed {
   /** The rewrites of each round, the latest round first. */
   const rounds: (readonly Rewrite[])[] = [];
   const originalOffset = (offset: number): number => rounds.reduce(offsetBefore, offset);
+
   for (;;) {
     const result = tryParse(text);
-    const rewrites = result instanceof SyntaxFault ? rewritesOfFault(text, result) : rewritesOfEvents(text, result);
+    const rewrites = 'fault' in result ? rewritesOfFault(text, result.fault) : rewritesOfEvents(text, result.events);
     const [first] = rewrites;
     if (!first) {
-      if (!(result instanceof SyntaxFault)) return { events: result, text, originalOffset };
-      throw new SyntaxFault(result.message, Math.min(originalOffset(result.offset), given.trimEnd().length));
+      if ('events' in result) return { events: result.events, text, originalOffset };
+
+      const { message, offset } = result.fault;
+      throw new SyntaxFault(message, Math.min(originalOffset(offset), given.trimEnd().length));
     }
+
     if (rounds.length * text.length > MAX_REPARSED)
       throw new SyntaxFault('too many lines are not valid YAML 1.2; reformat the file', originalOffset(first.at));
     rounds.unshift(rewrites);
@@ -54,30 +58,41 @@ export function parseYaml(given: string): Parsed {
   }
 }
 
-function tryParse(text: string): readonly Event[] | SyntaxFault {
-  try {
-    return parseEvents(text, { maxDepth: MAX_YAML_DEPTH });
-  } catch (error) {
-    if (!(error instanceof YAMLException)) throw error;
-    const message = error.reason === 'deficient indentation' ? UNCLOSED : error.reason;
-    return new SyntaxFault(message, error.mark?.position ?? 0);
-  }
+/** Rewrites a place that YAML 1.2 refuses and libyaml accepts. Empty if libyaml refuses it too. */
+function rewritesOfFault(text: string, { kind, offset }: ParserFault): readonly Rewrite[] {
+  const lineStart = text.lastIndexOf('\n', offset - 1) + 1;
+  if (kind === 'underIndented') return indentation(text, lineStart);
+
+  // `"it\'s"` becomes `"it\x27s"`.
+  if (kind === 'unknownEscape' && text[offset] === "'") return [{ at: offset, length: 1, text: 'x27' }];
+  // `"a"# note` becomes `"a" # note`.
+  if (/^\S#/.test(text.slice(offset - 1, offset + 1))) return [space(offset)];
+  // `[-]` becomes `["-"]`.
+  if (/^-[,\]}]/.test(text.slice(offset, offset + 2))) return [{ at: offset, length: 1, text: '"-"' }];
+
+  return aliasAsKey(text, lineStart, offset);
 }
 
-const UNCLOSED = 'a quote or bracket before this place is not closed';
+/**
+ * `*name: 1` becomes `*name : 1`, because in libyaml the name of an alias ends before a colon. The parser notices the
+ * fault in the line of the alias, or in the next.
+ */
+function aliasAsKey(text: string, lineStart: number, offset: number): readonly Rewrite[] {
+  const inLine = /\*[\w-]+(?=:\s)/.exec(text.slice(lineStart, offset + 1));
+  if (inLine) return [space(lineStart + inLine.index + inLine[0].length)];
 
-function rewritesOfFault(text: string, { message, offset }: SyntaxFault): readonly Rewrite[] {
-  const lineStart = text.lastIndexOf('\n', offset - 1) + 1;
-  if (message === UNCLOSED) return indentation(text, lineStart);
-  if (message === 'unknown escape sequence' && text[offset] === "'") return [{ at: offset, length: 1, text: 'x27' }];
-  if (/^\S#/.test(text.slice(offset - 1, offset + 1))) return [space(offset)];
-  if (/^-[,\]}]/.test(text.slice(offset, offset + 2))) return [{ at: offset, length: 1, text: '"-"' }];
-  // The name of an alias ends before a colon. The parser notices that in its line, or in the next.
-  const aliasKey = /\*[\w-]+(?=:\s)/.exec(text.slice(lineStart, offset + 1));
-  if (aliasKey) return [space(lineStart + aliasKey.index + aliasKey[0].length)];
   const above = /\*[\w-]+(?=:\s+(?:#[^\n]*\n\s*)*$)/.exec(text.slice(0, lineStart));
   return above ? [space(above.index + above[0].length)] : [];
 }
+
+const MAX_INDENT = 120;
+
+/** What can close each construct. A double quote after one backslash is escaped. */
+const CLOSERS: Readonly<Record<OpenConstruct, RegExp>> = {
+  singleQuote: /'/,
+  doubleQuote: /"(?<![^\\]\\")/,
+  bracket: /[\]}]/,
+};
 
 /** Inside quotes and brackets, libyaml ignores indentation. Indents the lines up to the first that can close them. */
 function indentation(text: string, lineStart: number): readonly Rewrite[] {
@@ -85,44 +100,73 @@ function indentation(text: string, lineStart: number): readonly Rewrite[] {
   const widest = (before.match(/^[ ?:-]+/gm) ?? []).reduce((most, { length }) => Math.max(most, length), 0);
   const padding = ' '.repeat(Math.min(widest + 1, MAX_INDENT));
   if (text.startsWith(padding, lineStart)) return [];
-  // The parser tells what is open when the text ends here.
-  const open = tryParse(`${before}${padding}`);
-  const reason = open instanceof SyntaxFault ? open.message : '';
-  const closer = reason.includes('single quoted') ? /'/ : reason.includes('double quoted') ? /"(?<![^\\]\\")/ : /[\]}]/;
-  const length = text.slice(lineStart).search(closer);
-  if (length < 0) return [];
-  const lines = [...text.slice(lineStart - 1, lineStart + length).matchAll(/\n(?!\r?\n)/g)];
-  return lines.map(({ index }) => ({ at: lineStart + index, length: 0, text: padding }));
+
+  const closer = CLOSERS[openConstructOf(`${before}${padding}`)];
+  const distance = text.slice(lineStart).search(closer);
+  if (distance < 0) return [];
+
+  const breaksBeforeContent = [...text.slice(lineStart - 1, lineStart + distance).matchAll(/\n(?!\r?\n)/g)];
+  return breaksBeforeContent.map(({ index }) => ({ at: lineStart + index, length: 0, text: padding }));
 }
 
-const MAX_INDENT = 120;
-
-/** The places where both dialects accept the text, and disagree about it. */
+/** Rewrites the places where both dialects accept the text, and disagree about it. */
 function rewritesOfEvents(text: string, events: readonly Event[]): readonly Rewrite[] {
+  // Each such place has one of these characters.
   if (!/[\u2028\u2029?*]|:[,\]}]/.test(text)) return [];
-  const rewrites: Rewrite[] = [];
-  const inFlow: boolean[] = [];
-  // Outside quotes, the line and paragraph separators of Unicode end a line, and with it a comment.
+
+  // A line break changes what the other places mean, so those wait for the next round.
+  const breaks = unicodeBreaks(text, events);
+  return breaks.length > 0 ? breaks : indicators(text, events);
+}
+
+function isQuoted({ style }: ScalarEvent): boolean {
+  return style === SCALAR_STYLE.SINGLE_QUOTED || style === SCALAR_STYLE.DOUBLE_QUOTED;
+}
+
+/** Outside quotes, the line and paragraph separators of Unicode end a line, and with it a comment. */
+function unicodeBreaks(text: string, events: readonly Event[]): readonly Rewrite[] {
   const breaks: Rewrite[] = [];
-  let unquoted = 0;
-  const findBreaks = (end: number): void => {
-    for (const { index } of text.slice(unquoted, end).matchAll(/[\u2028\u2029]/g))
-      breaks.push({ at: unquoted + index, length: 1, text: '\n' });
+  const findBreaks = (start: number, end: number): void => {
+    for (const { index } of text.slice(start, end).matchAll(/[\u2028\u2029]/g))
+      breaks.push({ at: start + index, length: 1, text: '\n' });
   };
+
+  let afterQuotes = 0;
   for (const event of events) {
-    if (event.type === EVENT_ID.POP) inFlow.pop();
-    else if (event.type === EVENT_ID.DOCUMENT) inFlow.push(false);
-    else if (event.type === EVENT_ID.ALIAS) {
-      if (text[event.anchorEnd - 1] === ':') rewrites.push(space(event.anchorEnd - 1));
-    } else if (event.type !== EVENT_ID.SCALAR) inFlow.push(event.style === COLLECTION_STYLE.FLOW);
-    else if (event.style === SCALAR_STYLE.SINGLE_QUOTED || event.style === SCALAR_STYLE.DOUBLE_QUOTED) {
-      findBreaks(event.valueStart);
-      unquoted = event.valueEnd;
-    } else if (inFlow.at(-1) && event.valueStart >= 0)
-      rewrites.push(...flowScalar(text, event.valueStart, event.valueEnd));
+    if (event.type !== EVENT_ID.SCALAR || !isQuoted(event)) continue;
+    findBreaks(afterQuotes, event.valueStart);
+    afterQuotes = event.valueEnd;
   }
-  findBreaks(text.length);
-  return breaks.length > 0 ? breaks : rewrites;
+  findBreaks(afterQuotes, text.length);
+  return breaks;
+}
+
+/** Rewrites a colon that has become a part of an alias's name, and the plain scalars in brackets. */
+function indicators(text: string, events: readonly Event[]): readonly Rewrite[] {
+  const rewrites: Rewrite[] = [];
+  /** For each open document and collection, whether it is written in brackets. */
+  const inFlow: boolean[] = [];
+
+  for (const event of events) {
+    switch (event.type) {
+      case EVENT_ID.POP:
+        inFlow.pop();
+        break;
+      case EVENT_ID.DOCUMENT:
+        inFlow.push(false);
+        break;
+      case EVENT_ID.ALIAS:
+        if (text[event.anchorEnd - 1] === ':') rewrites.push(space(event.anchorEnd - 1));
+        break;
+      case EVENT_ID.SCALAR:
+        if (inFlow.at(-1) && !isQuoted(event) && event.valueStart >= 0)
+          rewrites.push(...flowScalar(text, event.valueStart, event.valueEnd));
+        break;
+      default:
+        inFlow.push(event.style === COLLECTION_STYLE.FLOW);
+    }
+  }
+  return rewrites;
 }
 
 /** In brackets, `?` always marks a key, and `:` marks a value only before white space. */

@@ -2,7 +2,8 @@
 import { EVENT_ID, type Event, getScalarValue, SCALAR_STYLE, type ScalarEvent } from 'js-yaml';
 import { INVISIBLE_CHARACTER } from '#engine/diagnostics';
 import { type Json, setOwn } from '#engine/values';
-import { MAX_YAML_DEPTH, type Parsed, SyntaxFault } from './yaml-events.ts';
+import { type Parsed, SyntaxFault } from './yaml-events.ts';
+import { MAX_YAML_DEPTH } from './yaml-faults.ts';
 import { plainValue, taggedValue, type YamlScalar } from './yaml-scalars.ts';
 
 /** A value with its offsets in `Parsed.text`. A collection has no extent, and an empty scalar has the offset -1. */
@@ -32,83 +33,124 @@ export function buildNodes(parsed: Parsed): {
   readonly remarks: readonly Remark[];
 } {
   const builder = new Builder(parsed);
-  return { roots: builder.roots(), remarks: builder.remarks };
+  return { roots: builder.readRoots(), remarks: builder.remarks };
 }
 
 /** The most values, and characters in hundreds, that aliases may repeat. */
 const MAX_REPEATED = 1_000_000;
+
+function weightOf(event: Event): number {
+  return event.type === EVENT_ID.SCALAR ? 1 + (event.valueEnd - event.valueStart) / 100 : 1;
+}
 
 /** A key or a name with an invisible character. Sentences and words of other scripts can need one, so they do not count. */
 function isWordWithInvisible(text: string): boolean {
   return INVISIBLE_CHARACTER.test(text) && /^[!-~]*$/.test(text.split(INVISIBLE_CHARACTER).join(''));
 }
 
+/** YAML 1.1 reads these words as booleans too. */
+const BOOLEAN_WORD = /^(?:y|n|yes|no|on|off)$/i;
+
+/**
+ * Reads the parser's events from first to last. A document or a collection is one event for its start, the events of
+ * its content, and a `POP` for its end. The methods named `take…` and `read…` move the cursor, and no other does.
+ */
 class Builder {
   readonly remarks: Remark[] = [];
   readonly #parsed: Parsed;
   /** The index of the event that each anchor names, and of the one that each alias refers to. */
   readonly #anchors = new Map<string, number>();
   readonly #targets = new Map<Event, number>();
-  #next = 0;
+  /** The index of the next event. */
+  #cursor = 0;
+  /** How many aliases are being read, one inside the other. */
   #openAliases = 0;
+  /** How much aliases have repeated, in the unit of `MAX_REPEATED`. */
   #repeated = 0;
 
   constructor(parsed: Parsed) {
     this.#parsed = parsed;
   }
 
-  roots(): readonly YamlNode[] {
+  readRoots(): readonly YamlNode[] {
     const roots: YamlNode[] = [];
-    while (this.#parsed.events[this.#next++]) while (!this.#closes()) roots.push(this.#node(0));
+    while (this.#takeDocumentStart()) {
+      while (!this.#takeEnd()) roots.push(this.#readNode(0));
+    }
     return roots.filter(({ value }) => value !== null);
   }
 
-  #closes(): boolean {
-    const isEnd = this.#parsed.events[this.#next]?.type === EVENT_ID.POP;
-    if (isEnd) this.#next++;
+  #peekEvent(): Event | undefined {
+    return this.#parsed.events[this.#cursor];
+  }
+
+  #takeEvent(): Event | undefined {
+    return this.#parsed.events[this.#cursor++];
+  }
+
+  /** Between documents, each event starts one. Returns false at the end of the text. */
+  #takeDocumentStart(): boolean {
+    return this.#takeEvent() !== undefined;
+  }
+
+  /** Takes the next event only if it ends the open document or collection, and returns whether it did. */
+  #takeEnd(): boolean {
+    const isEnd = this.#peekEvent()?.type === EVENT_ID.POP;
+    if (isEnd) this.#takeEvent();
     return isEnd;
   }
 
-  #node(depth: number): YamlNode {
-    const event = this.#parsed.events[this.#next++];
+  #readNode(depth: number): YamlNode {
+    const index = this.#cursor;
+    const event = this.#takeEvent();
     if (!event || event.type === EVENT_ID.POP || event.type === EVENT_ID.DOCUMENT) this.#fail('a value is missing', 0);
+
     const anchor = event.anchorStart < 0 ? '' : this.#parsed.text.slice(event.anchorStart, event.anchorEnd);
-    if (event.type === EVENT_ID.ALIAS) return this.#alias(event, anchor, event.anchorStart - 1, depth);
-    if (this.#openAliases > 0)
-      this.#repeated += 1 + (event.type === EVENT_ID.SCALAR ? (event.valueEnd - event.valueStart) / 100 : 0);
-    else if (anchor !== '') this.#anchors.set(anchor, this.#next - 1);
+    if (event.type === EVENT_ID.ALIAS) return this.#readAlias(event, anchor, event.anchorStart - 1, depth);
+
+    if (this.#openAliases > 0) this.#repeated += weightOf(event);
+    else if (anchor !== '') this.#anchors.set(anchor, index);
+
     if (event.type === EVENT_ID.SCALAR) return this.#scalar(event);
-    if (event.type === EVENT_ID.MAPPING) return this.#mapping(event.start, depth);
-    const items: YamlNode[] = [];
-    while (!this.#closes()) items.push(this.#node(depth + 1));
-    return { value: items.map(({ value }) => value), start: event.start, end: event.start, items };
+    if (event.type === EVENT_ID.MAPPING) return this.#readMapping(event.start, depth);
+    return this.#readSequence(event.start, depth);
   }
 
-  /** Builds the anchored value again, so that no two places of a document share an object. */
-  #alias(event: Event, anchor: string, start: number, depth: number): YamlNode {
+  /** Reads the anchored value again, so that no two places of a document share an object. */
+  #readAlias(event: Event, anchor: string, start: number, depth: number): YamlNode {
     const target = this.#targets.get(event) ?? this.#anchors.get(anchor);
     if (target === undefined) this.#fail(`unknown anchor \`${anchor}\``, start);
     if (depth > MAX_YAML_DEPTH) this.#fail(`values nest deeper than ${MAX_YAML_DEPTH} levels`, start);
     if (this.#repeated > MAX_REPEATED) this.#fail('aliases make the document too large', start);
     this.#targets.set(event, target);
-    const next = this.#next;
-    this.#next = target;
+
+    const afterAlias = this.#cursor;
+    this.#cursor = target;
     this.#openAliases++;
-    const node = this.#node(depth);
+    const node = this.#readNode(depth);
     this.#openAliases--;
-    this.#next = next;
+    this.#cursor = afterAlias;
     return node;
   }
 
-  #mapping(start: number, depth: number): YamlNode {
+  #readSequence(start: number, depth: number): YamlNode {
+    const items: YamlNode[] = [];
+    while (!this.#takeEnd()) items.push(this.#readNode(depth + 1));
+    return { value: items.map(({ value }) => value), start, end: start, items };
+  }
+
+  #readMapping(start: number, depth: number): YamlNode {
     const value: Record<string, Json> = {};
     const entries: Entry[] = [];
+    // The names that a merge key has set. To override one of them is no duplicate.
     let merged: Set<string> | undefined;
-    while (!this.#closes()) {
+
+    while (!this.#takeEnd()) {
       const isMerge = this.#isMergeKey();
-      const key = this.#node(depth + 1);
+      const key = this.#readNode(depth + 1);
       this.#remarkOnTag(key);
-      const node = this.#node(depth + 1);
+      const node = this.#readNode(depth + 1);
+
       if (isMerge && key.value === '<<') {
         merged ??= new Set();
         for (const entry of this.#mergedEntries(key, node)) {
@@ -118,9 +160,11 @@ class Builder {
         }
         continue;
       }
+
       if (typeof key.value === 'object') this.#fail('a key must be a string or a number', Math.max(start, key.start));
       const name = String(key.value);
-      if (Object.hasOwn(value, name) && !merged?.delete(name)) this.#remark('duplicate-key', key);
+      const overridesMerged = merged?.delete(name);
+      if (Object.hasOwn(value, name) && !overridesMerged) this.#remark('duplicate-key', key);
       entries.push({ name, key, node });
       setOwn(value, name, node.value);
     }
@@ -129,7 +173,7 @@ class Builder {
 
   /** Remarks on the next value if it is an expression whose `!` has become a tag. */
   #remarkOnTag(key: YamlNode): void {
-    const event = this.#parsed.events[this.#next];
+    const event = this.#peekEvent();
     if (event?.type !== EVENT_ID.SCALAR || event.tagStart < 0) return;
 
     if (/expression$/i.test(String(key.value)) && !this.#tag(event).startsWith('!!'))
@@ -138,7 +182,7 @@ class Builder {
 
   /** Whether the next key merges, if it is `<<`. */
   #isMergeKey(): boolean {
-    const event = this.#parsed.events[this.#next];
+    const event = this.#peekEvent();
     if (event?.type !== EVENT_ID.SCALAR) return false;
     return event.tagStart < 0 ? event.style === SCALAR_STYLE.PLAIN : ['!', '!!merge'].includes(this.#tag(event));
   }
@@ -161,7 +205,7 @@ class Builder {
     if (style === SCALAR_STYLE.SINGLE_QUOTED || style === SCALAR_STYLE.DOUBLE_QUOTED)
       return { value, start: valueStart - 1, end: valueEnd + 1 };
     const node = { value, start: style === SCALAR_STYLE.PLAIN ? valueStart : this.#header(valueStart), end: valueEnd };
-    if (typeof value === 'boolean' && text.length < 'true'.length) this.#remark('yaml-boolean', node);
+    if (typeof value === 'boolean' && BOOLEAN_WORD.test(text)) this.#remark('yaml-boolean', node);
     return node;
   }
 

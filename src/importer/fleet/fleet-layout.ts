@@ -17,7 +17,7 @@ import type { FleetInput } from './fleet-sources.ts';
 import { entriesForLaterCluster } from './later-cluster.ts';
 import { type ClusterPolicies, type MergedClusters, mergeClusters } from './merge-clusters.ts';
 
-interface FleetLayout extends PolicyFiles, MergedClusters {
+export interface FleetLayout extends PolicyFiles, MergedClusters {
   /** The translation of each cluster that the folder has originals of, also of one that is no longer declared. */
   readonly allTranslations: readonly ImportTranslation[];
   /** The translations of the clusters that postern.yaml still declares. Only these get policies. */

@@ -24,7 +24,7 @@ export interface FleetInput {
   readCluster(io: Io, context: string, known: KnownObjects): Promise<readonly Manifest[]>;
 }
 
-interface FleetSources {
+export interface FleetSources {
   /** They include clusters that are no longer declared, whose originals stay saved. */
   readonly sources: readonly ImportSource[];
   /** The selector within which the policies are bound. */

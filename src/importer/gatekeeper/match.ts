@@ -17,7 +17,7 @@ import { and, buildComparison, not, or } from '../ir/logic.ts';
 import { hasWildcard, like, likeAny } from '../ir/strings.ts';
 import { DYN, type IrExpr } from '../ir/types.ts';
 import { alwaysPresent, optionalFieldOf, satisfies } from '../ir/value.ts';
-import { kindTest } from '../kind-test.ts';
+import { kindCondition } from '../kind-condition.ts';
 import { isUnresolved, type KindSelector, type Resource, resourceRules, resourcesFor, unique } from '../kinds.ts';
 import { type NamedCondition, namespaceRequirement, withoutEmptyFields } from '../native.ts';
 import { type MatchedRequest, metadataOf, namespaceName, selects, subjectOf } from '../request.ts';
@@ -148,7 +148,7 @@ export function gatekeeperSelection(
       namespaceSelector: Object.keys(namespaceSelector).length > 0 ? namespaceSelector : undefined,
     }),
     conditions: [
-      { name: 'kind', expression: kindTest(selectors, subject) },
+      { name: 'kind', expression: kindCondition(selectors, subject) },
       { name: 'labels', expression: isValidating ? TRUE : selects(match.labelSelector, metadataOf(subject, 'labels')) },
       { name: 'name', expression: nameTest(match.name, subject) },
       { name: 'namespace', expression: or(isClusterScoped, passesPatterns) },

@@ -25,7 +25,7 @@ import {
 import { simplify } from '../ir/simplify.ts';
 import { type IrExpr, STRING } from '../ir/types.ts';
 import { alwaysPresent, valueOrElse } from '../ir/value.ts';
-import { kindTest } from '../kind-test.ts';
+import { kindCondition } from '../kind-condition.ts';
 import { type KindSelector, noteUnresolved } from '../kinds.ts';
 import type { PolicyDraft } from '../native.ts';
 import { isOneOf, type MatchedRequest, metadataOf } from '../request.ts';
@@ -138,7 +138,9 @@ function kindsFor(operation: string, applyTo: Input): readonly KindSelector[] {
 
 /** Builds the test of `applyTo`, whose kinds can differ between CREATE and UPDATE. */
 function appliesTo(applyTo: Input, operations: readonly string[], subject: MatchedRequest): IrExpr {
-  const [first = TRUE, second = first] = operations.map((operation) => kindTest(kindsFor(operation, applyTo), subject));
+  const [first = TRUE, second = first] = operations.map((operation) =>
+    kindCondition(kindsFor(operation, applyTo), subject),
+  );
   return same(first, second) ? first : choose(isOneOf(subject.operation, ['CREATE']), first, second);
 }
 

@@ -15,7 +15,7 @@ import { some } from '../ir/loops.ts';
 import { like, likeAny } from '../ir/strings.ts';
 import type { IrExpr } from '../ir/types.ts';
 import { optionalFieldOf, valueOrElse } from '../ir/value.ts';
-import { coversObject, kindTest } from '../kind-test.ts';
+import { coversObject, kindCondition } from '../kind-condition.ts';
 import { type KindSelector, type Matched, resourcesFor } from '../kinds.ts';
 import {
   hasEntries,
@@ -222,7 +222,7 @@ function kindsMatch(given: readonly KindSelector[], subject: MatchedRequest, opt
   const selectors = given.flatMap((selector) =>
     selector.kind === 'Pod' && selector.subresource === '' ? [selector, ...workloads.map(kindSelector)] : [selector],
   );
-  return isOldObject ? kindTest(selectors, subject, coversObject) : kindTest(selectors, subject);
+  return isOldObject ? kindCondition(selectors, subject, coversObject) : kindCondition(selectors, subject);
 }
 
 /** Builds the condition for one item of `subjects`, whose name may have wildcards. */
