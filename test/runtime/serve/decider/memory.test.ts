@@ -1,6 +1,17 @@
 import { expect, it } from 'vitest';
 import { sharesOf } from '#runtime/serve/decider/memory.ts';
 
-it("the shares of a Worker's 64 MB leave room for the rest", () => {
-  expect(sharesOf(64)).toEqual({ bodies: 8, compressed: 20, decoding: 4, decoded: 20, images: 2 });
+const BUDGET = 64 * 2 ** 20;
+
+it("the shares of a Worker's 64 MB leave an eighth for the rest", () => {
+  const total = Object.values(sharesOf(BUDGET)).reduce((sum, share) => sum + share);
+
+  expect(total).toBeLessThanOrEqual(BUDGET * (7 / 8));
+  expect(total, 'most of the budget is used').toBeGreaterThan(BUDGET * (3 / 4));
+});
+
+it('each share grows with the budget', () => {
+  const [small, large] = [sharesOf(BUDGET), sharesOf(2 * BUDGET)];
+
+  for (const [name, share] of Object.entries(small)) expect(large[name], name).toBeGreaterThan(share);
 });
