@@ -24,3 +24,17 @@ it("the project's folder is found through a merge key", () => {
 it("a workflow's trigger is named `on`", () => {
   expect(changedSettings('a.yml', 'on: [push]', 'on: [fork]')).toEqual(['on: ["push"] -> ["fork"]']);
 });
+
+it.each([
+  ['a comment after a value', 'a = 1', 'a = 1 # why', []],
+  ['a list of several lines', 'globs = [\n  "a",\n]', 'globs = [\n  "a",\n  "b",\n]', ['globs: ["a"] -> ["a","b"]']],
+  ['an inline table', 'limits = {cpu_ms = 1}', '[limits]\ncpu_ms = 2', ['limits.cpu_ms: 1 -> 2']],
+  [
+    'the first of two tables with one name',
+    '[[services]]\nbinding = "A"\nservice = "a"\n[[services]]\nbinding = "B"\nservice = "b"',
+    '[[services]]\nbinding = "A"\nservice = "c"\n[[services]]\nbinding = "B"\nservice = "b"',
+    ['services[A].service: "a" -> "c"'],
+  ],
+])('TOML is compared by its values: %s', (_, before, after, lines) => {
+  expect(changedSettings('wrangler.toml', before, after)).toEqual(lines);
+});

@@ -1,5 +1,6 @@
 /** Says which settings of a file an upgrade changes, so that nobody has to find them in a diff. */
-import { isList, isObject, type Json, stringifyJson } from '#engine/values';
+import { parse as parseToml } from 'smol-toml';
+import { isList, isObject, type Json, parseJson, stringifyJson } from '#engine/values';
 import { readConfiguration } from '../read-configuration.ts';
 
 /** By the path of a setting, like `provider.memorySize`: its value as text. */
@@ -31,11 +32,23 @@ function isInOneSidedItem(path: string, old: Settings, now: Settings): boolean {
 }
 
 function settingsOf(name: string, text: string): Settings {
-  if (name.endsWith('.toml')) return new Map(tomlEntries(text));
-  if (!/\.(?:ya?ml|json)$/.test(name)) return new Map();
-
-  const values = readConfiguration(text);
+  const values = readValues(name, text);
   return new Map(values === undefined ? [] : entriesOf(values, ''));
+}
+
+/** Returns `undefined` for an invalid text, and for a file of another type. */
+function readValues(name: string, text: string): Json | undefined {
+  if (name.endsWith('.toml')) return readToml(text);
+  return /\.(?:ya?ml|json)$/.test(name) ? readConfiguration(text) : undefined;
+}
+
+function readToml(text: string): Json | undefined {
+  try {
+    // Through JSON, a date becomes a string.
+    return parseJson(JSON.stringify(parseToml(text)));
+  } catch {
+    return undefined;
+  }
 }
 
 function entriesOf(value: Json, path: string): readonly Entry[] {
@@ -50,27 +63,12 @@ function entriesOf(value: Json, path: string): readonly Entry[] {
   });
 }
 
-/** What tells an item of a list from the others: the name of a variable, a container or a step, or what the step does. */
+/** What tells an item of a list from the others: the name of a variable, a container, a binding or a step, or what the step does. */
 export function labelOf(item: Json): string | undefined {
   if (!isObject(item)) return undefined;
-  const { name, id, uses, run } = item;
+  const { name, id, binding, uses, run } = item;
 
   const action = typeof uses === 'string' ? uses.split('@')[0] : undefined;
   const command = typeof run === 'string' ? run.split('\n')[0] : undefined;
-  return [name, id, action, command].find((label) => typeof label === 'string');
-}
-
-/** Only values of one line, which is all that the templates have. */
-function tomlEntries(text: string): readonly Entry[] {
-  const entries: Entry[] = [];
-
-  let table = '';
-  for (const line of text.split('\n')) {
-    const [, header] = /^\[+([\w.-]+)\]/.exec(line) ?? [];
-    if (header) table = `${header}.`;
-
-    const [, key, value] = /^([\w.-]+) *= *(.+)/.exec(line) ?? [];
-    if (key && value) entries.push([`${table}${key}`, value]);
-  }
-  return entries;
+  return [name, id, binding, action, command].find((label) => typeof label === 'string');
 }

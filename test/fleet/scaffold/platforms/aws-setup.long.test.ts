@@ -28,8 +28,8 @@ async function start() {
     npm: () => '',
     docker: () => '',
     async npx({ cwd }) {
-      const { service, custom } = parse(await readFile(join(cwd, 'serverless.yml'), 'utf8'));
-      account.functions[`${service}-dev-admission`] = { POSTERN_BUCKET: custom.bucket };
+      const { service, custom, provider } = parse(await readFile(join(cwd, 'serverless.yml'), 'utf8'));
+      account.functions[`${service}-${provider.stage ?? 'dev'}-admission`] = { POSTERN_BUCKET: custom.bucket };
     },
   });
   onTestFinished(async () => {
@@ -63,6 +63,18 @@ it('a stack whose creation has failed is replaced', async () => {
 
   expect(await setUp()).toMatchObject({ code: 0 });
   expect(account.stacks['postern-bucket-one']).toEqual({ Bucket: 'one', Prefix: '' });
+});
+
+it('the roles and the check of the account follow the stage of serverless.yml', async () => {
+  const world = await start();
+  await world.run("sed -i 's/^  name: aws$/&\\n  stage: live # ours/' production/serverless.yml");
+
+  Object.assign(world.env, { AWS_ACCESS_KEY_ID: 'k111111111111', AWS_LIVE_PROFILE: 'p222222222222' });
+  expect(await world.setUp()).toMatchObject(ends(2, 'but osls to 222222222222'));
+
+  Object.assign(world.env, { AWS_LIVE_PROFILE: '', AWS_DEV_PROFILE: 'p222222222222' });
+  expect(await world.setUp()).toMatchObject({ code: 0 });
+  expect(world.account.stacks['postern-github-one']).toMatchObject({ FunctionStack: 'postern-live' });
 });
 
 it('for a key in KMS, the roles get its ARN, and GitHub gets no private key', async () => {
