@@ -33,7 +33,7 @@ async function afterInit({ at, read }) {
 }
 
 function more({ postern, json, read, at, serve, verdict, expectRecorded, recorded }) {
-  const documentOfProd = () => JSON.parse(read('store/clusters/prod.json').split('\n')[1]);
+  const keysOfProd = (stored) => JSON.parse(stored.split('\n')[1]).keys;
   const tokens = () => Promise.all(['violator, with the first token', 'violator'].map(verdict));
 
   it('its project for GitOps can be upgraded', async () => {
@@ -66,12 +66,12 @@ function more({ postern, json, read, at, serve, verdict, expectRecorded, recorde
   });
 
   it('the report of its sender ends the first token and key', async () => {
-    const { keys: keysInRotation } = documentOfProd();
+    const [, newKey] = keysOfProd(fs.readFileSync('test/compat/fixtures/0.4.0/store/clusters/prod.json', 'utf8'));
     fs.copyFileSync(at('probe-after-rotation.gz'), at('store/probes/prod.json.gz'));
     await json('sync --allow-stale', [0], recorded.rotatedAfterSeconds / 86_400);
     await serve(0);
-    const { keys } = documentOfProd();
-    expect([...(await tokens()), keys]).toEqual([404, false, keysInRotation.slice(1)]);
+    const keys = keysOfProd(read('store/clusters/prod.json'));
+    expect([...(await tokens()), keys]).toEqual([404, false, [newKey]]);
   });
 
   it('its inventory gives the impact of a change', async () => {

@@ -33,7 +33,7 @@ function statementsOf(role: Record<string, unknown> = {}): readonly Statement[] 
 
 describe('packaging, offline', () => {
   it.each([
-    ['wrangler.toml', 'AdmissionReview', ['index.mjs']],
+    ['wrangler.toml', 'AdmissionReview', ['index.mjs', 'sigstore.mjs']],
     ['wrangler.store.toml', 'violations/', ['index.mjs']],
   ])(
     'wrangler deploy --dry-run accepts %s',

@@ -55,7 +55,7 @@ async function lambdaWithSecret() {
 }
 
 it.each([
-  ['the Worker', () => startWorker(settings, { compatibilityFlags: ['nodejs_compat'] })],
+  ['the Worker', () => startWorker(settings)],
   ...(await ifLambdaRuns(['Lambda', lambdaWithSecret])),
   ['Node', () => startNode(settings)],
 ])('%s verifies keys and identities in both formats', async (_, start) => {
@@ -67,7 +67,7 @@ it.each([
 });
 
 it('a Worker without nodejs_compat starts, and denies what it cannot verify', async () => {
-  const ask = await serving(await startWorker(settings));
+  const ask = await serving(await startWorker(settings, { compatibilityFlags: [] }));
   expect(await ask({ pinned: 'nginx' })).toBe('admitted');
   expect(await ask(await released())).toContain('cannot load sigstore.mjs');
 });

@@ -7,6 +7,8 @@
  *     const host = await startWorkerHost({ isolates: 3, errorRate: 0.01, seed, tls });
  *     await host.deploy({ POSTERN_PUBLIC_KEYS });
  */
+import { readFileSync } from 'node:fs';
+import { parse } from 'smol-toml';
 import { random } from '../support/random.ts';
 import { startBucket, startFront } from './common.ts';
 import { startIsolate } from './worker-isolate.ts';
@@ -21,6 +23,7 @@ interface WorkerOptions {
   readonly seed?: number;
   /** What `BUNDLES` is bound to. */
   readonly binding?: 'store worker' | 'bucket' | 'none';
+  /** By default those of wrangler.toml. */
   readonly compatibilityFlags?: readonly string[];
   /** Returns the port of a proxy for R2's. */
   readonly r2PortFor?: (port: number) => Promise<number>;
@@ -33,7 +36,7 @@ export async function startWorkerHost(options: WorkerOptions = {}) {
     errorRate = 0,
     seed = 1,
     binding = 'store worker',
-    compatibilityFlags = [],
+    compatibilityFlags = parse(readFileSync('wrangler.toml', 'utf8')).compatibility_flags,
   } = options;
   const { chance } = random(seed);
   let deployment = null;

@@ -126,12 +126,9 @@ it.each([
   expect(await createImageVerifier({ cacheBytes: 0 }).probe(attestors, Date.now() + 60_000)).toMatchObject([expected]);
 });
 
-it.each([
-  ['no Attestor names a registry', []],
-  ['is still for registry.invalid', attestorOf({ images: ['registry.invalid/*'], key: key.pem })],
-])('sync warns: %s', async (text, more) => {
-  const { warnings } = await (await createWorld({ prod: {} })).sync([policy('p', "!images.inScope('a')"), more]);
-  expect(warnings).toEqual([expect.stringContaining(text)]);
+it('sync warns if no Attestor names a registry', async () => {
+  const { warnings } = await (await createWorld({ prod: {} })).sync([policy('p', "!images.inScope('a')")]);
+  expect(warnings).toEqual([expect.stringContaining('no Attestor names a registry')]);
 });
 
 it('sync does not warn of an attestor that names a real registry', async () => {

@@ -1,4 +1,6 @@
 /** How far the policies of a project cover a standard, and which shipped policies would add to it. */
+import { switchedOffPolicies } from '#authoring/lint';
+import { manifestOf } from '#compiler/manifest';
 import { type CompiledPolicies, type CompiledValidatingPolicy, checksOf } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import type { ShippedPolicy } from './shipped.ts';
@@ -15,6 +17,8 @@ export interface ControlCoverage extends StandardControl {
   /** `elsewhere`: no policy of the project has it, and admission cannot enforce it. */
   readonly status: 'denies' | 'warns' | 'lacks' | 'elsewhere';
   readonly policies: readonly CoveringPolicy[];
+  /** The project's policies for the control that do not count, because a param or an Attestor is not filled in. */
+  readonly switchedOff: readonly string[];
   /** The shipped validating policies that carry the control, and that the project does not have. */
   readonly available: readonly string[];
 }
@@ -37,8 +41,8 @@ export interface PoliciesOfProject {
 }
 
 /**
- * Works out which controls of a standard a project covers. Only validating policies with a binding count: a mutation
- * sets a default, which an author can override.
+ * Works out which controls of a standard a project covers. Only validating policies count that have a binding and are
+ * not switched off. A mutation sets a default, which an author can override.
  */
 export function coverageOf(
   standard: Standard,
@@ -68,15 +72,19 @@ export function coverageOf(
       const exceptions = activeExceptions.filter(({ policies }) => policies.includes(policy.name)).length;
       return { ids: controls?.[standard.id] ?? [], policy: { name: policy.name, ...effectOf(policy), exceptions } };
     });
+  const off = switchedOffPolicies((project?.manifests ?? []).flatMap((manifest) => manifestOf(manifest).documents));
   const controls = standard.controls.map((control): ControlCoverage => {
-    const policies = labelled.filter(({ ids }) => ids.includes(control.id)).map(({ policy }) => policy);
+    const present = labelled.filter(({ ids }) => ids.includes(control.id)).map(({ policy }) => policy);
+    const policies = present.filter(({ name }) => !off.includes(name));
+    const switchedOff = present.map(({ name }) => name).filter((name) => off.includes(name));
     const available = carrying(standard, shipped)
       .filter(
-        (one) => one.controls[standard.id]?.includes(control.id) && !policies.some(({ name }) => name === one.name),
+        (one) => one.controls[standard.id]?.includes(control.id) && !present.some(({ name }) => name === one.name),
       )
       .map(({ name }) => name);
     const strongest = (['denies', 'warns'] as const).find((action) => policies.some((one) => one.action === action));
-    return { ...control, status: strongest ?? (control.elsewhere ? 'elsewhere' : 'lacks'), policies, available };
+    const status = strongest ?? (control.elsewhere ? 'elsewhere' : 'lacks');
+    return { ...control, status, policies, switchedOff, available };
   });
   return { controls, unknown };
 }
@@ -106,7 +114,7 @@ function carrying({ id }: Standard, shipped: readonly ShippedPolicy[]): readonly
 /** pod-security-restricted denies all that these deny, so beside it they would only repeat its messages. */
 const WITHIN_RESTRICTED: readonly string[] = ['host-namespaces', 'pod-security-baseline', 'privileged-containers'];
 
-/** What `postern add --standard` copies. Those that `needAttestor` reject every image until they have your keys, so they are only named. */
+/** What `postern add --standard` copies. Those that `needAttestor` verify nothing until they have your repositories and keys, so they are only named. */
 export function policiesFor(
   standard: Standard,
   shipped: readonly ShippedPolicy[],

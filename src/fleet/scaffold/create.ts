@@ -10,7 +10,7 @@ import { chooseName } from './choose-name.ts';
 import { includePipeline, stageFor } from './ci/gitlab-root.ts';
 import { detectCi } from './ci/systems.ts';
 import { writeNew } from './disk.ts';
-import { copyBuilt, renderTemplates, WRANGLER_VERSION } from './files.ts';
+import { copyBuilt, renderTemplates, WRANGLER_NODE, WRANGLER_VERSION } from './files.ts';
 import { CLUSTERS_README, clusterFolderBeside, DENYING_POLICY, FIRST_BINDING, gitOpsSteps, OUT } from './gitops.ts';
 import { requiredHostsOf, writeKeys } from './keys.ts';
 import type { PlatformName, PlatformScaffold } from './platforms/platform.ts';
@@ -18,6 +18,7 @@ import { platformOf } from './platforms/platforms.ts';
 import { projectText } from './project-file.ts';
 import { writeRecord } from './record.ts';
 import { refuseSiblingStore } from './siblings.ts';
+import { chooseStore, ignoreStoreFolder } from './store-folder.ts';
 import {
   type CiName,
   type DeploymentTarget,
@@ -30,7 +31,7 @@ import {
 export interface CreateOptions {
   /** The folder of the package. */
   readonly source: string;
-  /** The address of a bucket. Without one, the store is a folder of the project. */
+  /** The address of a bucket, or the path of a folder. By default, the store is the project's folder `store`. */
   readonly store: string | undefined;
   readonly url: string | undefined;
   /** By default none, unless the repository has a project already. */
@@ -41,6 +42,8 @@ export interface CreateOptions {
   readonly ci?: CiName | undefined;
   /** What Git and the environment variables say. */
   readonly detected: Pick<ProjectValues, 'defaultBranch' | 'gitHost' | 'region' | 'googleProject' | 'googleRegion'>;
+  /** The version of the Node that runs, such as `20.19.0`. */
+  readonly nodeVersion: string;
   readonly contexts: readonly string[];
   readonly prefilter?: boolean;
   /** The folder for the manifests of `sync`, from that of the project. */
@@ -64,14 +67,15 @@ const FIRST_POLICY = 'policies/latest-tag';
 
 /** Writes the files of a new project into `folder`. Throws `InputError`. */
 export async function createProject(folder: string, options: CreateOptions): Promise<Created> {
-  const { source, store, contexts, detected, isGitOps = false, out = isGitOps ? OUT : undefined } = options;
-  const target = deploymentTargetOf(store ?? 'store', options.url);
+  const { source, contexts, detected, isGitOps = false, out = isGitOps ? OUT : undefined } = options;
+  const { bucket, storeFolder } = chooseStore(folder, options.store);
+  const target = deploymentTargetOf(bucket ?? storeFolder, options.url);
   const platform = platformOf(target, options.platform);
-  await checkOptions(folder, options, target, platform);
+  await checkOptions(folder, { ...options, store: bucket }, target, platform);
 
   // Its place in the repository.
   const ci = options.ci ?? detectCi(folder, detected.gitHost);
-  const hasBranch = store !== undefined && out !== undefined;
+  const hasBranch = bucket !== undefined && out !== undefined;
   const subfolder = hasBranch || ci === 'gitlab' ? subfolderOf(folder) : undefined;
   const name = await chooseName(folder, ci, subfolder, options.name);
   const branch = hasBranch ? `${namesOf(name).id}-manifests` : undefined;
@@ -90,8 +94,9 @@ export async function createProject(folder: string, options: CreateOptions): Pro
   // The files from the package.
   const settings = { ...target, ...detected, ...place, ...keys, unseals, wranglerVersion: WRANGLER_VERSION };
   await copyBuilt(source, folder, platform.copies, settings, false);
-  const values = { ...settings, image: await releasedImage(folder), rollUps: store !== undefined };
+  const values = { ...settings, image: await releasedImage(folder), rollUps: bucket !== undefined };
   const kept = await writeTemplates(source, folder, platform, values);
+  await ignoreStoreFolder(folder, storeFolder);
   const includeSteps = ci === 'gitlab' ? await includePipeline(folder, values) : [];
   const clusterFolder = clustersJoin ? clusterFolderBeside(out) : undefined;
   await writeFirstPolicies(source, folder, clusterFolder);
@@ -108,7 +113,12 @@ export async function createProject(folder: string, options: CreateOptions): Pro
   await writeNew(folder, PROJECT_FILE, projectText({ ...values, ...fields, contexts: isGitOps ? [] : contexts }));
 
   return {
-    steps: [...setupSteps(platform, values, clustersJoin), ...includeSteps, ...lastSteps],
+    steps: [
+      ...nodeSteps(platform, options.nodeVersion),
+      ...setupSteps(platform, values, clustersJoin),
+      ...includeSteps,
+      ...lastSteps,
+    ],
     kept,
     repository: subfolder === undefined ? repositoryAbove(folder) : undefined,
   };
@@ -179,6 +189,13 @@ const CI_SETUP: Readonly<Record<CiName, SetupStep>> = {
   ],
 };
 
+function nodeSteps({ tool }: PlatformScaffold, nodeVersion: string): readonly SetupStep[] {
+  const isTooOld = nodeVersion.localeCompare(WRANGLER_NODE, 'en', { numeric: true }) < 0;
+  if (tool !== 'wrangler' || !isTooOld) return [];
+
+  return [[undefined, `first install Node ${WRANGLER_NODE} or newer, which wrangler needs; this is ${nodeVersion}`]];
+}
+
 function setupSteps(platform: PlatformScaffold, values: ProjectValues, clustersJoin: boolean): readonly SetupStep[] {
   if (!clustersJoin) return platform.steps(values);
 
@@ -205,7 +222,8 @@ function syncStep({ contexts, out }: CreateOptions): SetupStep {
 
 /** Its parts go into IAM patterns, the name of a secret, and shell commands. */
 function checkBucket({ store, address: { bucket, prefix } }: DeploymentTarget): void {
-  if (bucket === '') throw new InputError(`--store must be ${BUCKET_FORMS}, not \`${store}\``);
+  if (bucket === '')
+    throw new InputError(`--store must be ${BUCKET_FORMS}, not \`${store}\`. Begin a folder with \`./\` or \`/\``);
   if (!/^[\w.-]+(?:\/[\w.+=@-]+)*$/.test(prefix ? `${bucket}/${prefix}` : bucket))
     throw new InputError(
       `--store \`${store}\`: use letters, digits, dots, dashes and underscores between single slashes`,

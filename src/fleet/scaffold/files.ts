@@ -20,8 +20,10 @@ import { HOOK, readPackaged } from './disk.ts';
 import { APPLICATION_SET, type PlatformScaffold } from './platforms/platform.ts';
 import { fillTemplate, type ProjectValues } from './values.ts';
 
-/** The version of Wrangler for new projects. It needs Node 22, so postern's own package.json has an older one. */
+/** The version of Wrangler for new projects. It needs a newer Node, so postern's own package.json has an older one. */
 export const WRANGLER_VERSION = '4.173.1';
+/** The oldest Node that this version runs on, by its `engines`. */
+export const WRANGLER_NODE = '22.19';
 
 /** The text of a project's `.gitignore`. */
 const GITIGNORE = `${SECRETS}/*

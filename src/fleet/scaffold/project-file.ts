@@ -26,7 +26,7 @@ export function projectText(fields: Fields): string {
       `# Tells this project from others in the repository or account. Its workflow, variables and function are named after it.
 name: "${fields.name}"`,
     `# Where the bundles are: ${STORE_FORMS}.
-store: ${store}`,
+store: ${stringify(store, { ...SAFE_STRINGS, lineWidth: 0 }).trim()}`,
     `# The channel that commands use when none is given, and the policies that go there.
 channel: stable
 policies: [policies]`,

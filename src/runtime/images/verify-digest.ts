@@ -15,7 +15,7 @@ const PILE_MS = 30_000;
 export function loadSigstore(): Promise<typeof import('./sigstore.ts')> {
   return import('./sigstore.ts').catch((error: unknown) => {
     throw new ImageFailure(
-      `the function cannot load sigstore.mjs (${excerpt(error)}): deploy it as docs/guides/images.md says`,
+      `the function cannot load sigstore.mjs (${excerpt(error)}): deploy it with the function; for a Worker, \`postern init --upgrade\` adds it to wrangler.toml`,
       { cause: error },
     );
   });

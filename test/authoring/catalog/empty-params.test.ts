@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runPostern } from '../../support/run-postern.ts';
@@ -37,4 +37,32 @@ it('the plan for a pull request says so too', async () => {
 
   const { out, err } = await runPostern(['sync', '--project', project, '--dry-run', '--deployed', '-o', 'markdown']);
   expect(out, err).toContain('lists no issuer, so the policy admits everything');
+});
+
+it.each([
+  ['image-signatures', 'attestor.yaml', 'is still for registry.invalid', ['registry.invalid', 'registry.example.com']],
+  ['image-provenance', 'attestor.yaml', 'is still for registry.invalid', ['registry.invalid', 'registry.example.com']],
+  ['required-labels', 'params.yaml', 'lists no label', ['labels: ""', 'labels: team']],
+])('%s counts as switched off until its %s is filled in', async (name, file, warning, [unfilled, filled]) => {
+  const project = temporaryFolder('switched-off');
+  const settings = join(project, 'policies', name, file);
+  const run = async (...args) => Object.values(await runPostern([...args, '--project', project])).join();
+  const addCopy = async (flag) => (await runPostern(['add', name, flag, '--to', join(project, 'policies')])).out;
+  const controls = async () => {
+    const { out } = await runPostern(['catalog', '--standard', 'nist', '-o', 'json', '--project', project]);
+    return JSON.parse(out).controls;
+  };
+  writeFileSync(join(project, 'postern.yaml'), 'store: store\npolicies: [policies]\n');
+  await addCopy('--deny');
+  writeFileSync(settings, readFileSync(settings, 'utf8').replace(/^ {2}labels: .*/ms, `  ${unfilled}\n`));
+
+  expect(await addCopy('--enforce')).toMatch(new RegExp(`${warning}.* until you fill in .*${file}`));
+  expect(await run('lint')).toContain(warning);
+  expect(await controls()).toContainEqual(expect.objectContaining({ status: 'lacks', switchedOff: [name] }));
+  expect(await controls()).not.toContainEqual(expect.objectContaining({ status: 'denies' }));
+  expect(await run('catalog', '--standard', 'nist')).toContain(`fill in the settings of ${name}`);
+
+  writeFileSync(settings, readFileSync(settings, 'utf8').replace(unfilled, filled));
+  expect(await run('lint')).not.toContain(warning);
+  expect(await controls()).toContainEqual(expect.objectContaining({ status: 'denies', switchedOff: [] }));
 });

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { basename, join, relative, resolve } from 'node:path';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
 import { isAddable, loadProject } from '#fleet/project';
@@ -59,7 +59,33 @@ it('without a context there is an example that works once it is uncommented', as
 });
 
 it.each([
+  ['inside the project', (project) => join(project, 'data: #1'), true],
+  ['beside the project', (project) => `${project}-store`, false],
+  ['by a relative path', (project) => `./${relative('.', join(project, 'bundles'))}`, true],
+])('a folder %s is a store', async (_, pathFor, isIgnored) => {
+  const store = pathFor(folder);
+
+  expect(await init(['--store', store])).toMatchObject({ code: 0, out: expect.stringContaining('postern serve') });
+  expect((await loadProject(folder)).store).toBe(resolve(store));
+  expect((await read('.gitignore')).includes(`\n/${basename(store)}/\n`)).toBe(isIgnored);
+});
+
+it('names the Node that wrangler needs, if this one is older', async () => {
+  const stepsOn = async (node, store) => {
+    const versions = vi.spyOn(process, 'versions', 'get').mockReturnValue({ ...process.versions, node });
+    const { out } = await runPostern(['init', temporaryFolder('init'), '--store', store]);
+    versions.mockRestore();
+    return out;
+  };
+
+  expect(await stepsOn('22.9.0', 'r2://abc/bundles')).toMatch(/first install Node 22\.19 or newer.*22\.9\.0/);
+  expect(await stepsOn('22.19.0', 'r2://abc/bundles')).not.toContain('install Node');
+  expect(await stepsOn('20.19.0', 's3://bundles')).not.toContain('install Node');
+});
+
+it.each([
   ['--store', 'folder', '--store must be s3://'],
+  ['--store', '/', 'holds the project'],
   ['--store', 'ftp://bundles', 'invalid store'],
   ['--store', 's3://bundles/a//b', 'single slashes'],
   ['--store', 's3://bundles/*', 'use letters'],

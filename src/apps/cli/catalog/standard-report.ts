@@ -50,14 +50,15 @@ export async function reportStandard(
     for (const control of members)
       io.out(`  ${control.id.padEnd(idWidth)}${control.topic.padEnd(topicWidth)}${detailOf(control)}\n`);
   }
-  const hint = controls.some(({ status }) => status === 'lacks')
+  const hint = controls.some(({ status, switchedOff }) => status === 'lacks' && switchedOff.length === 0)
     ? ` \`postern add --standard ${id}\` copies the policies for it.`
     : '';
   io.out(`\n${wrap(CAVEAT + hint).join('\n')}\n`);
 }
 
-function detailOf({ status, policies, available, elsewhere }: ControlCoverage): string {
+function detailOf({ status, policies, switchedOff, available, elsewhere }: ControlCoverage): string {
   if (status === 'elsewhere') return `up to ${elsewhere}`;
+  if (status === 'lacks' && switchedOff.length > 0) return `fill in the settings of ${switchedOff.join(', ')}`;
   if (status === 'lacks') return `add ${available.join(', ')}`;
   return policies
     .map(({ name, action, isPartial, exceptions }) => {

@@ -1,7 +1,7 @@
 /** What `publish` and `sync` do first. */
 
 import { compileSources, findTests, quotableIn, readManifests, withoutQuotes } from '#authoring/files';
-import { emptyShippedParam, findTraps, fleetSlips } from '#authoring/lint';
+import { findTraps, fleetSlips, switchedOff } from '#authoring/lint';
 import { type Io, printDiagnostics, spanToFilePosition } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
 import { isDefinition, withClasses, withDefaultHelp } from '#compiler/compile';
@@ -14,7 +14,7 @@ import type { Arguments } from '../arguments.ts';
 export interface BuiltBundle {
   readonly compiled: CompiledPolicies;
   readonly bundle: EncodedBundle;
-  /** A sentence for each shipped policy that its params switch off. Standard error has them already. */
+  /** A sentence for each shipped policy that its params or its Attestor switch off. Standard error has them already. */
   readonly emptyParams: readonly string[];
 }
 
@@ -59,7 +59,7 @@ export async function buildBundle(
   const policies = compiled.validating.length + compiled.mutating.length;
   say(`${plural(policies, 'policy')}, ${plural(suite.results.length, 'test')} passed\n`);
   const published = asPublished(project, compiled, objects);
-  const emptyParams = faults.filter(({ code }) => code === emptyShippedParam.code).map(({ message }) => message);
+  const emptyParams = faults.filter(({ code }) => code === switchedOff.code).map(({ message }) => message);
   return { compiled: published, bundle: await encodeBundle({ compiled: published, source }), emptyParams };
 }
 

@@ -22,7 +22,7 @@ export const init: Verb = defineVerb({
   name: 'init',
   usage: '[flags] <folder>',
   description: [
-    'The store decides where the function runs. Without --store, bundles are in a folder and `postern serve` answers the',
+    'The store decides where the function runs. Without --store, or with a folder, `postern serve` answers the',
     'clusters: this needs no account, and you can try everything. With r2:// you get a Cloudflare Worker, with s3:// an',
     'AWS Lambda function, and with gs:// a service on Cloud Run. You get a Helm chart for a Node.js server with azblob://,',
     'with --platform node, or if --url names a Service. It prints the steps that deploy them.',
@@ -31,7 +31,7 @@ export const init: Verb = defineVerb({
   ].join(' '),
   flags: {
     context: { value: 'context', many: true, help: 'a cluster for postern.yaml, by its context in the kubeconfig' },
-    store: { value: 'store', help: `${BUCKET_FORMS}; by default a folder` },
+    store: { value: 'store', help: `${BUCKET_FORMS}; or a folder, like ./bundles; by default one in the project` },
     url: { value: 'url', help: 'how clusters reach the function; without --store by default https://127.0.0.1:8443' },
     platform: {
       value: 'platform',
@@ -98,6 +98,7 @@ export const init: Verb = defineVerb({
         googleProject: io.env['CLOUDSDK_CORE_PROJECT'] || undefined,
         googleRegion: io.env['CLOUDSDK_RUN_REGION'] || undefined,
       },
+      nodeVersion: process.versions.node,
       prefilter: args.given('prefilter'),
       out: args.text('out'),
       isGitOps: args.given('gitops'),

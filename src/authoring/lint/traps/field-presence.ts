@@ -1,13 +1,24 @@
-/** Which fields an object of a built-in kind can lack when a policy sees it. */
+/** Which fields an object can lack when a policy sees it. */
 import { queryExpressions } from '#compiler/compile';
 import { NEEDS_PATCH } from '#compiler/prefilter';
 import type { NativeType } from '#engine/kubernetes';
 import type { ParsedExpression } from './readings.ts';
 import type { TrapPolicy } from './trap.ts';
 
+/** All kinds have the same metadata, so these maps and their keys are optional in a kind without a known type too. */
+const METADATA_MAPS: readonly string[] = ['labels', 'annotations'];
+
 /** Whether one of the kinds with the field can lack it. */
 export function mayBeAbsent(steps: readonly string[], policy: TrapPolicy): boolean {
+  const [first, map = '', ...keys] = steps;
+  const isInMetadataMap = first === 'metadata' && METADATA_MAPS.includes(map) && keys.length <= 1;
+  if (isInMetadataMap && matchesCustomKind(policy)) return true;
+
   return fieldsAt(steps, policy).some(({ optional }) => optional);
+}
+
+function matchesCustomKind({ matched, native }: TrapPolicy): boolean {
+  return !matched.complete || matched.kinds.some(({ apiVersion, kind }) => !native.kinds.get(apiVersion)?.has(kind));
 }
 
 interface FoundField {

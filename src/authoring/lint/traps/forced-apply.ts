@@ -8,6 +8,8 @@ const HOLDING_DATA = [
   ['', 'persistentvolumeclaims', 'the claim, and with it the data of its volume'],
   ['', 'persistentvolumes', 'the volume'],
   ['', 'namespaces', 'the namespace, with all of its objects'],
+  ['', 'secrets', 'the Secret, with its values'],
+  ['', 'configmaps', 'the ConfigMap, with its data'],
   ['apiextensions.k8s.io', 'customresourcedefinitions', 'the definition, with all objects of its kind'],
 ] as const;
 

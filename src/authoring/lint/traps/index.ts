@@ -38,8 +38,9 @@ import { quantityOfInteger } from './quantities.ts';
 import { readingsOf } from './readings.ts';
 import { repeatedChange } from './repeated-change.ts';
 import { sharedFields } from './shared-fields.ts';
-import { emptyShippedParam, mistypedShippedParam } from './shipped-params.ts';
+import { mistypedShippedParam } from './shipped-params.ts';
 import { subresourceGaps } from './subresources.ts';
+import { isSwitchedOff, switchedOff } from './switched-off.ts';
 import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
 import { blockedFinalizers, immutableUpdate, paramBlocksDeletion, refusedReapply } from './updates.ts';
 
@@ -50,7 +51,7 @@ export const TRAPS: readonly Trap[] = [
   absentNamespace,
   namelessDeletion,
   mistypedShippedParam,
-  emptyShippedParam,
+  switchedOff,
   initContainers,
   expressionInMessage,
   privateMessage,
@@ -77,11 +78,28 @@ export const TRAPS: readonly Trap[] = [
 
 /** The traps in the policies among the documents. Give all documents together: policies can write the same field. */
 export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): readonly Diagnostic[] {
+  const policies = trapPoliciesIn(documents);
+  return policies.flatMap((policy) =>
+    traps.flatMap(({ code, find }) =>
+      find(policy, policies).map((found) => diagnosticOf(policy.document, code, found)),
+    ),
+  );
+}
+
+/** The names of the policies among the documents that do nothing until their settings are filled in. */
+export function switchedOffPolicies(documents: readonly PolicyDocument[]): readonly string[] {
+  return trapPoliciesIn(documents)
+    .filter(isSwitchedOff)
+    .map(({ document }) => document.name);
+}
+
+function trapPoliciesIn(documents: readonly PolicyDocument[]): readonly TrapPolicy[] {
   const native = linkNative(builtinNative());
   const definitions = documents.filter(isDefinition);
   const custom = definitions.flatMap((one) => customResource(one) ?? []);
   const served = servedResources(custom);
-  const policies = documents.filter(isPolicyDocument).map((document): TrapPolicy => {
+  const attestors = documents.filter(({ kind }) => kind === 'Attestor');
+  return documents.filter(isPolicyDocument).map((document): TrapPolicy => {
     const spec: PolicySpec = specOf<'ValidatingAdmissionPolicy'>(document);
     const matched = matchedKinds(spec.matchConstraints, served);
     const bindings = documents
@@ -106,17 +124,13 @@ export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): 
       hasNamespacedParams,
       definitions,
       params,
+      attestors,
       served,
       matched,
       native,
       ...readings,
     };
   });
-  return policies.flatMap((policy) =>
-    traps.flatMap(({ code, find }) =>
-      find(policy, policies).map((found) => diagnosticOf(policy.document, code, found)),
-    ),
-  );
 }
 
 export function diagnosticOf(

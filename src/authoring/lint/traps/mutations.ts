@@ -3,9 +3,6 @@ import { fieldsAt, isTested, mayBeAbsent } from './field-presence.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 import { writtenFields } from './written-fields.ts';
 
-/** All kinds have the same metadata, so these are optional in a kind without a known type too. */
-const METADATA_MAPS: readonly string[] = ['metadata.labels', 'metadata.annotations'];
-
 /** RFC 6902: the parent of an added member must exist. */
 export const missingParent: Trap = {
   code: 'missing-parent',
@@ -26,8 +23,7 @@ export const missingParent: Trap = {
           },
         ];
       }
-      const isOptional = mayBeAbsent(parent, policy) || (METADATA_MAPS.includes(field) && matchesCustomKind(policy));
-      if (isTested(field, policy, expression) || !isOptional) return [];
+      if (isTested(field, policy, expression) || !mayBeAbsent(parent, policy)) return [];
       return [
         {
           place: { expression, node },
@@ -38,10 +34,6 @@ export const missingParent: Trap = {
     });
   },
 };
-
-function matchesCustomKind({ matched, native }: TrapPolicy): boolean {
-  return !matched.complete || matched.kinds.some(({ apiVersion, kind }) => !native.kinds.get(apiVersion)?.has(kind));
-}
 
 /** An `add` at the path of a map or a list replaces all of it. */
 export const replacedMap: Trap = {

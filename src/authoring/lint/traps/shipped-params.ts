@@ -22,23 +22,21 @@ export const mistypedShippedParam: Trap = {
   },
 };
 
-export const emptyShippedParam: Trap = {
-  code: 'empty-param',
-  find: (policy) => {
-    const { name } = policy.document;
-    const needs = SHIPPED_PARAMS.get(name)?.needs;
-    if (!needs || !isCopy(policy.document)) return [];
+/** One finding for each param of a shipped policy that is empty, if that switches the policy off. */
+export function emptyParamFindings(policy: TrapPolicy): readonly TrapFinding[] {
+  const { name } = policy.document;
+  const needs = SHIPPED_PARAMS.get(name)?.needs;
+  if (!needs || !isCopy(policy.document)) return [];
 
-    return policy.params
-      .filter((document) => isEmpty(document, needs.keys))
-      .map((document) => ({
-        document,
-        place: objectAt(document.object, 'data') ? ['data'] : ['metadata', 'name'],
-        message: `the param of ${name} lists no ${needs.noun}, so the policy ${needs.effect}`,
-        help: "fill it in as the policy's README says, or remove the policy",
-      }));
-  },
-};
+  return policy.params
+    .filter((document) => isEmpty(document, needs.keys))
+    .map((document) => ({
+      document,
+      place: objectAt(document.object, 'data') ? ['data'] : ['metadata', 'name'],
+      message: `the param of ${name} lists no ${needs.noun}, so the policy ${needs.effect}`,
+      help: "fill it in as the policy's README says, or remove the policy",
+    }));
+}
 
 function isEmpty({ object }: PolicyDocument, neededKeys: readonly string[] | undefined): boolean {
   if (neededKeys) return neededKeys.every((key) => stringAt(object, 'data', key).trim() === '');

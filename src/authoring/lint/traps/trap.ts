@@ -19,6 +19,8 @@ export interface TrapPolicy extends Readings {
   readonly definitions: readonly PolicyDocument[];
   /** The params among the documents that its bindings refer to. */
   readonly params: readonly PolicyDocument[];
+  /** The Attestors among the documents. */
+  readonly attestors: readonly PolicyDocument[];
   /** The built-in resources, and those of the definitions. */
   readonly served: readonly ServedKind[];
   readonly matched: MatchedKinds;

@@ -36,6 +36,7 @@ export function conditionTraps(entries: readonly WrittenEntry[]): readonly Diagn
       hasNamespacedParams: false,
       definitions: [],
       params: [],
+      attestors: [],
       served,
       matched: matchedKinds(matchConstraints, served),
       native: native(),

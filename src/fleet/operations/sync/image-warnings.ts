@@ -2,13 +2,10 @@
 import { someOf } from '#authoring/output';
 import { extensionsOf } from '#compiler/compile';
 import { VERIFYING_FUNCTIONS } from '#compiler/compile/attestors';
-import { type CompiledPolicies, registriesOf, viewOf } from '#engine/policy';
+import { type CompiledPolicies, viewOf } from '#engine/policy';
 import type { DeclaredCluster } from '#fleet/project';
 
-/** The host in the attestors that `postern add` copies. */
-const PLACEHOLDER = 'registry.invalid';
-
-/** Warns of missing attestors, of those that still have the placeholder, and of image policies that fail open. */
+/** Warns of missing attestors, and of image policies that fail open. */
 export function imageWarnings(
   compiled: CompiledPolicies,
   clusters: Readonly<Record<string, DeclaredCluster>>,
@@ -18,13 +15,7 @@ export function imageWarnings(
   if (!attestors) return [];
   if (attestors.length === 0) return ['no Attestor names a registry, so no image is pinned: see docs/guides/images.md'];
 
-  const withPlaceholder = attestors.filter((attestor) => registriesOf(attestor).includes(PLACEHOLDER));
-  return [
-    ...withPlaceholder.map(
-      ({ name }) => `attestor ${name} is still for ${PLACEHOLDER}: write your repositories into its \`images\``,
-    ),
-    ...openImagePolicies(compiled, clusters),
-  ];
+  return openImagePolicies(compiled, clusters);
 }
 
 /**

@@ -29,6 +29,9 @@ const OFF_BY_DEFAULT = 1300;
 const ON_BY_DEFAULT = 1100;
 /** Before this version, `--exceptionNamespace` did not limit the exceptions of `policies.kyverno.io`. */
 const LIMITS_CEL_EXCEPTIONS = 1702;
+/** From 1.19.3 on, except in 1.20.0, those exceptions also need that flag. */
+const CEL_EXCEPTIONS_NEED_FLAG = 1903;
+const WITHOUT_THAT_FIX = 2000;
 
 function containerOf({ kind, object }: Manifest): JsonObject | undefined {
   if (kind !== 'Deployment') return undefined;
@@ -90,20 +93,25 @@ export function standingOf(exception: Manifest, flags: ExceptionFlags | undefine
 
   const { version, namespace = '' } = flags;
   const isCel = exception.apiVersion.startsWith('policies.kyverno.io/');
-  if (namespace === '*' || namespace === exception.namespace || (isCel && namespace === ''))
-    return { kind: 'honoured' };
+  if (namespace === '*' || namespace === exception.namespace) return { kind: 'honoured' };
 
   // What is left depends on the version, except for an exception of `kyverno.io` in another namespace.
-  const firstToIgnore = isCel ? LIMITS_CEL_EXCEPTIONS : OFF_BY_DEFAULT;
   if (isCel || namespace === '') {
     if (version === undefined) return { kind: 'unknown' };
-    if (version < firstToIgnore) return { kind: 'honoured' };
+    if (!obeysNamespaceFlag(version, isCel, namespace)) return { kind: 'honoured' };
   }
   if (namespace === '') return { kind: 'ignored', why: 'it runs without --exceptionNamespace' };
 
   // A variable can give the flag its value, and whatever applies a file can give an exception its namespace.
   if (namespace.includes('$') || exception.namespace === '') return { kind: 'unknown' };
   return { kind: 'ignored', why: `it runs with --exceptionNamespace=${namespace}` };
+}
+
+/** Whether a version ignores the exceptions outside of `namespace`, which is empty without the flag. */
+function obeysNamespaceFlag(version: number, isCel: boolean, namespace: string): boolean {
+  if (!isCel) return version >= OFF_BY_DEFAULT;
+  if (namespace !== '') return version >= LIMITS_CEL_EXCEPTIONS;
+  return version >= CEL_EXCEPTIONS_NEED_FLAG && version !== WITHOUT_THAT_FIX;
 }
 
 function areEnabled({ enabled, version }: ExceptionFlags): boolean | undefined {

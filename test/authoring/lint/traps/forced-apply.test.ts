@@ -9,10 +9,12 @@ it.each([
   [{ resources: ['namespaces'], operations: ['*'], reason: 'Invalid' }, true],
   [{ apiGroups: ['*'], resources: ['customresourcedefinitions'] }, true],
   [{ apiGroups: ['apps'], resources: ['*'] }, true],
+  [{ resources: ['secrets'] }, true],
+  [{ resources: ['configmaps'] }, true],
   [{ reason: 'Forbidden' }, false],
   [{ action: 'Warn' }, false],
   [{ operations: ['CREATE'] }, false],
-  [{ resources: ['persistentvolumeclaims/status', 'configmaps'] }, false],
+  [{ resources: ['persistentvolumeclaims/status', 'services'] }, false],
   [{ apiGroups: ['example.com'], resources: ['namespaces'] }, false],
 ])('a rule for updates of claims, with %j', ({ action = 'Deny', reason, ...rule }, warns) => {
   const resourceRules = [

@@ -42,6 +42,12 @@ it.each([
   ['a namespace from a variable', CLASSIC, controller('v1.15.2', ON, '--exceptionNamespace=$(NS)'), 'unknown'],
   ['no namespace', CLASSIC, controller('v1.13.0', ON), 'ignored'],
   ['no namespace, in CEL', CEL, controller('v1.18.0', ON), 'honoured'],
+  ['no namespace, in CEL of 1.19.2', CEL, controller('v1.19.2', ON), 'honoured'],
+  ['no namespace, in CEL of 1.19.3', CEL, controller('v1.19.3', ON), 'ignored'],
+  ['no namespace, in CEL of 1.20.0', CEL, controller('v1.20.0', ON), 'honoured'],
+  ['no namespace, in CEL of 1.20.1', CEL, controller('v1.20.1-rc.1', ON), 'ignored'],
+  ['no namespace, in CEL of 1.21.0', CEL, controller('v1.21.0', ON), 'ignored'],
+  ['no namespace, in CEL of an unknown version', CEL, controller('latest', ON), 'unknown'],
   ['another namespace, in CEL', CEL, controller('v1.17.2', ON, '--exceptionNamespace=a'), 'ignored'],
   ['another namespace, in CEL before 1.17.2', CEL, controller('v1.17.1', ON, '--exceptionNamespace=a'), 'honoured'],
 ])('%s', (_, object, deployment, kind) => {
