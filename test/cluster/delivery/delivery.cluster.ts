@@ -2,23 +2,20 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { condaPrograms } from '../../support/conda.ts';
 import { NATIVE, patching, policy, withParam } from '../../support/fixtures/manifests.ts';
-import { commitOf } from '../../support/releases.ts';
 import { RUNS_ALL } from '../../support/runs-all.ts';
 import { borrowCluster } from '../harness/borrow.ts';
-import { oldRelease } from '../harness/old-release.ts';
 import { clusterPrograms, SERVER_PROGRAMS } from '../harness/programs.ts';
 import { listOf } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
 import { callApi } from '../production/api.ts';
 import { argoCd, flux } from './appliers.ts';
 import { installedObjects } from './judge.ts';
+import { dropOwnObjectConditions, suspendAsFieldOwner } from './older-states.ts';
 import { openStage } from './stage.ts';
 import { playStory, SCENES } from './stories.ts';
 
 const helm = await condaPrograms('kubernetes-helm=4.2.0');
 const programs = await clusterPrograms(console.log, [...SERVER_PROGRAMS, 'flux']);
-/** 0.9.0, the last release that left its field manager behind, and whose webhooks judged postern's own objects. */
-const OLD = await oldRelease(commitOf('0.9.0'));
 
 const APPLIERS = {
   Flux: (project) => flux(project, programs),
@@ -45,12 +42,12 @@ describe.skipIf(!helm)('after each reconciliation, the cluster equals its files'
   );
 });
 
-describe.skipIf(!helm || !OLD)('a cluster as 0.9.0 has left it', () => {
+describe.skipIf(!helm)('a cluster as 0.9.0 has left it', () => {
   it('is named by status after a direct suspension, and the repair lets Flux go on without a gap', async () => {
     const stage = await stageFor('Flux');
     await stage.exportFiles();
     await stage.reconcile();
-    await stage.run(`node ${OLD} suspend prod --context prod`);
+    await suspendAsFieldOwner(stage);
     await stage.reconcile();
 
     // The first change gives each webhook a new URL, which then only Flux owns. The second drops that of the trial.
@@ -77,7 +74,8 @@ describe.skipIf(!helm || !OLD)('a cluster as 0.9.0 has left it', () => {
   it('is opened through Git in an outage, although its webhooks and native copies refuse our objects', async () => {
     const stage = await stageFor('Flux');
     Object.assign(stage.state, { failMode: 'failClosed', broad: 'native' });
-    await stage.exportFiles(`node ${OLD}`);
+    await stage.exportFiles();
+    await dropOwnObjectConditions(stage);
     await stage.reconcile();
     await stage.expectEnforcing();
     await stage.stopFunction();
@@ -171,7 +169,7 @@ describe.skipIf(!helm)('a changed role that a policy denies', () => {
     stage.state.more.push(
       policy('limits', 'object.metadata.name != params.data.name', withParam({ name: 'limits', namespace: 'default' })),
     );
-    stage.state.more.push(...(await stage.syncDirectly('postern', 1)).match(/and sync: .*/g).map(exceptionIn));
+    stage.state.more.push(...(await stage.syncDirectly(1)).match(/and sync: .*/g).map(exceptionIn));
     await stage.syncDirectly();
 
     expect(await stage.run('kubectl create configmap large --dry-run=server', 1)).toContain("Policy 'limits'");
@@ -184,7 +182,7 @@ describe.skipIf(!helm)('a changed role that a policy denies', () => {
     await stage.syncDirectly();
 
     stage.state.more.push(ENDPOINTS);
-    stage.state.more.push(exceptionIn(await stage.syncDirectly('postern', 1)));
+    stage.state.more.push(exceptionIn(await stage.syncDirectly(1)));
     expect(await hasNewRight(stage)).toBe(false);
 
     await stage.syncDirectly();

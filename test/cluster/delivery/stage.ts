@@ -70,14 +70,14 @@ export async function openStage(cluster, applierOf, ...programs) {
     cluster,
     applier,
     state,
-    /** As CI does it, without access to the cluster. `command` can be that of another release. */
-    async exportFiles(command = 'postern') {
+    /** As CI does it, without access to the cluster. */
+    async exportFiles() {
       await declare();
-      return project.run(`KUBECONFIG=/dev/null ${command} sync --out clusters --allow-any-loss`);
+      return project.run('KUBECONFIG=/dev/null postern sync --out clusters --allow-any-loss');
     },
-    async syncDirectly(command = 'postern', code = 0) {
+    async syncDirectly(code = 0) {
       await declare();
-      return project.run(`${command} sync --allow-any-loss`, code);
+      return project.run('postern sync --allow-any-loss', code);
     },
     async reconcile() {
       await expectEqualToFiles(cluster, await applier.reconcile());
