@@ -100,7 +100,7 @@ export async function decodeBundle(
   if (expectedDigest !== undefined) {
     const digest = await digestOf(bytes);
     if (digest !== expectedDigest)
-      throw new BundleError('digest-mismatch', `expected ${expectedDigest}, got ${digest}`);
+      throw new BundleError('digest-mismatch', `the bundle is damaged: expected ${expectedDigest}, got ${digest}`);
   }
   const text = decodeUtf8(await gunzip(bytes, maxBytes));
   checkFormat(text);

@@ -322,7 +322,7 @@ describe('requests that cannot be decided', () => {
   it.each<readonly [string, number, RegExp, () => Promise<BundleStore>]>([
     [
       'no channel',
-      503,
+      500,
       /the channel `stable` does not exist/,
       async () => {
         const store = memoryStore();
@@ -332,7 +332,7 @@ describe('requests that cannot be decided', () => {
     ],
     [
       'a channel that points at nothing',
-      503,
+      500,
       /no bundle sha256-a/,
       async () => {
         const store = memoryStore();
@@ -347,8 +347,8 @@ describe('requests that cannot be decided', () => {
     ],
     [
       'a broken bundle',
-      503,
-      /expected sha256-/,
+      500,
+      /the bundle is damaged: expected sha256-/,
       async () => {
         const store = memoryStore();
         await putCluster(store, 'prod', [TOKEN]);
@@ -377,10 +377,12 @@ describe('requests that cannot be decided', () => {
         return store;
       },
     ],
-  ])('%s: %s', async (_, status, message, open) => {
+  ])('%s: %s', async (name, status, message, open) => {
     const { post } = await testApp({ store: await open() });
     const response = await post(VALIDATE, review());
     expect(response.status).toBe(status);
+    // The API server would repeat the call until its timeout, which helps only if the store may come back.
+    expect(response.headers.has('retry-after')).toBe(name === 'a store that does not answer');
     expect(await response.json()).toMatchObject({ kind: 'Status', message: expect.stringMatching(message) });
     expect((await post(VALIDATE, review())).status).toBe(status);
   });

@@ -21,6 +21,7 @@ import {
   MAX_DOCUMENT_BYTES,
   type Revision,
   type Served,
+  StoreError,
   servedFor,
 } from '#runtime/bundle';
 import type { Cache } from './cache.ts';
@@ -198,8 +199,16 @@ export async function readClusterState(
     return { ...retained, ...(facts ? { facts } : {}), checkedAt, ...(failure ? { failure } : {}) };
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
-    return { ...state, failure: { at: now(), message, count: countFailures(before, startedAt) } };
+    const count = countFailures(before, startedAt);
+    return { ...state, failure: { at: now(), message, count, ...(isLasting(error) && { isLasting: true }) } };
   }
+}
+
+/** Whether an error lies in what the store holds, such as a damaged bundle or a wrong signature. */
+function isLasting(error: unknown): boolean {
+  return (
+    error instanceof BundleError || (error instanceof StoreError && ['untrusted', 'too-large'].includes(error.code))
+  );
 }
 
 /**

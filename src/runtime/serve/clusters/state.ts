@@ -30,7 +30,15 @@ export interface ClusterState {
   /** The reserve's revision, if this state was first loaded from the reserve. */
   readonly reserveRevision?: number;
   /** The last failure, with the number of failures in a row. It stays after a success, so ask `isFailing`. */
-  readonly failure?: { readonly at: number; readonly message: string; readonly count: number };
+  readonly failure?: CheckFailure;
+}
+
+export interface CheckFailure {
+  readonly at: number;
+  readonly message: string;
+  readonly count: number;
+  /** The store has answered, with something that cannot be used. So repeating a review does not help. */
+  readonly isLasting?: true;
 }
 
 export interface Serving extends Served {

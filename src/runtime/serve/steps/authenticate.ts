@@ -37,7 +37,7 @@ export function createAuthenticator({ clusters, metrics, log, now, refreshSecond
    * that nobody can find out which clusters exist. It is a 503 if the cluster's document could not be read.
    */
   const refuseToken = (cluster: string, { document, failure }: ClusterState): Rejection => {
-    if (!document && failure) return storeRejection(failure.message);
+    if (!document && failure) return storeRejection(failure);
 
     metrics.refused(document ? cluster : undefined);
     if (document) wrongTokens.count(cluster);

@@ -16,7 +16,7 @@ export interface Revision {
 /** The answer if no revision may be used. `served` is set if there is one, but it is outdated. */
 export type NoRevision = HttpError & { readonly served?: Served };
 
-/** Returns the revision for an authenticated call, or a 503. It waits for the store if the routing is unknown. */
+/** Returns the revision for an authenticated call, or an error. It waits for the store if the routing is unknown. */
 export async function findRevision(instance: Instance, review: WebhookCall): Promise<Revision | NoRevision> {
   const { clusters, now, refreshSeconds } = instance;
   const { cluster, routing, deadline, waits } = review;
@@ -30,10 +30,19 @@ export async function findRevision(instance: Instance, review: WebhookCall): Pro
   return outdated ? { served, ...errorAnswer(outdated) } : { kind: 'revision', state, served };
 }
 
-/** Builds the 503 for a routing without a bundle: the last check of the store failed, or the routing is unknown. */
+/**
+ * Builds the error for a routing without a bundle: the last check of the store failed, or the routing is unknown.
+ *
+ * The API server repeats a 503 until its timeout, and then shows only that. So a lasting failure gets a 500, whose
+ * message the user sees at once.
+ */
 function noBundleRejection(state: ClusterState): Rejection {
-  if (isFailing(state)) return reject(503, `the cluster has no bundle yet: ${state.failure.message}`, 1);
-  return reject(503, 'this webhook configuration is unknown: run `postern sync`', 1);
+  if (!isFailing(state)) return reject(503, 'this webhook configuration is unknown: run `postern sync`', 1);
+
+  const { message, isLasting } = state.failure;
+  return isLasting
+    ? reject(500, `the cluster's policies cannot be loaded: ${message}`)
+    : reject(503, `the cluster has no bundle yet: ${message}`, 1);
 }
 
 /** Returns a 503 if the channel has expired, or the state was last found current over `maxStaleSeconds` ago. */

@@ -6,6 +6,7 @@ import { timeSince } from '#engine/values';
 import { type Rejection, reject } from '#runtime/admission';
 import type { BundleStore } from '#runtime/bundle';
 import { CHECK_TIMEOUT_MS } from '../clusters/shared-load.ts';
+import type { CheckFailure } from '../clusters/state.ts';
 import type { AppOptions } from '../options.ts';
 import { createThrottledCounter } from './throttled-counter.ts';
 
@@ -54,12 +55,12 @@ export function withFailureLog({ store, log, now = Date.now }: AppOptions): Bund
 
 /**
  * Builds the 503 for a review whose cluster's document cannot be read. No token can be checked then, so anybody gets
- * this answer.
+ * this answer. After a lasting failure, it does not ask the API server to repeat the call.
  *
- * `failure` has the form ``get `<key>`: <cause>; <provider's message>``. Only the cause is passed on, which has the
+ * `message` has the form ``get `<key>`: <cause>; <provider's message>``. Only the cause is passed on, which has the
  * error code for `doctor`. The provider's message can name roles and hosts.
  */
-export function storeRejection(failure: string): Rejection {
-  const [, why = 'the log says why'] = /^get `[^`]*`: ([^;]*)/.exec(failure) ?? [];
-  return reject(503, `the documents of the cluster cannot be read: ${why}`, 1);
+export function storeRejection({ message, isLasting }: CheckFailure): Rejection {
+  const [, why = 'the log says why'] = /^get `[^`]*`: ([^;]*)/.exec(message) ?? [];
+  return reject(503, `the documents of the cluster cannot be read: ${why}`, isLasting ? undefined : 1);
 }

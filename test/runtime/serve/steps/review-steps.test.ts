@@ -80,7 +80,7 @@ it.each([
     name: 'a bundle that cannot run',
     label: 'broken',
     path: VALIDATE,
-    result: /^503 .*has no bundle yet: the engine refuses/,
+    result: /^500 .*policies cannot be loaded: the engine refuses/,
   },
 ])('the error for $name says why there are no policies', async ({ label = 'one', path, result }) => {
   const store = memoryStore();
