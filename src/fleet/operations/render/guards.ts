@@ -12,7 +12,7 @@ import { isExcluded } from '#engine/webhook';
 import { type FactsMode, isAddress } from '#fleet/project';
 import { isSecret, scopeOf } from '#runtime/facts';
 import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
-import type { Connection } from '../documents/connection.ts';
+import { type Connection, connectionOf } from '../documents/connection.ts';
 import { providedScope } from '../facts/send.ts';
 import { endTokenFix } from '../hints.ts';
 import { earlierWebhooks, placeholderWarnings } from '../objects/neighbours.ts';
@@ -25,9 +25,10 @@ import { handWrittenWarnings } from './hand-written-warnings.ts';
 import { type RenderInput, wantedSettings } from './input.ts';
 import { inversionWarnings, lateSelectorWarnings, switchWarning } from './mutation-order.ts';
 import { unseenNamespaceWarning } from './namespace-roles.ts';
+import { noNodeWarning } from './no-node-warning.ts';
 import { patchWarnings } from './patch-warnings.ts';
 import { podLookupWarning } from './pod-lookup-warning.ts';
-import { noNodeWarning, usageWarning } from './snapshot-warnings.ts';
+import { usageWarning } from './snapshot-warnings.ts';
 import type { WantedState } from './wanted.ts';
 
 const OLDEST_MINOR = 25;
@@ -97,6 +98,10 @@ export function renderingWarnings(
   const { connection, document, nativeCopies } = wanted;
   const view = viewOf(published.wanted.compiled, connection);
   const isByHand = request.delivery.kind === 'by-hand';
+  const getsNewWebhooks =
+    published.before?.routings?.at(-1)?.routing !== document.routings?.at(-1)?.routing ||
+    connectionOf(request.name, published.before).service !== connection.service;
+  const dependence = { hasCopy: request.settings.localCopy === true, facts: wanted.facts.source };
 
   return [
     ...defaultWarnings(input),
@@ -108,6 +113,7 @@ export function renderingWarnings(
     ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
     ...olderPodsWarning(input, connection),
     ...factsWarnings(input, wanted, made.routing, view),
+    ...(wantedSettings(input).failClosed && getsNewWebhooks ? noNodeWarning(dependence, view) : []),
     ...(connection.provider === 'aks'
       ? aksAutomaticWarnings(wanted.configurations, document.kubernetes, isByHand)
       : []),
@@ -130,18 +136,16 @@ function factsWarnings(
   routing: FleetRouting,
   view: CompiledPolicies,
 ): readonly Diagnostic[] {
-  const { request, published, observed } = input;
+  const { request, observed } = input;
   const namespaceWarnings = facts.unseenNamespaces.map(unseenNamespaceWarning);
   if (facts.source !== 'snapshot') return namespaceWarnings;
 
-  const isNewRouting = published.before?.routings?.at(-1)?.routing !== document.routings?.at(-1)?.routing;
   return [
     ...noLiveFacts(request.facts),
     ...(connection.provider === 'self-managed' ? [] : accessWarnings(routing, view)),
     ...namespaceWarnings,
     ...podLookupWarning(providedScope(document.routings ?? []), view),
     ...usageWarning(observed),
-    ...(wantedSettings(input).failClosed && isNewRouting ? noNodeWarning(view) : []),
   ];
 }
 

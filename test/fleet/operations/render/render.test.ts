@@ -125,6 +125,17 @@ describe('render', () => {
   });
 
   it.each([
+    ['denies Pods', { resources: ['pods'] }, true],
+    ['only warns of Pods', { resources: ['pods'], binding: { validationActions: ['Warn'] } }, false],
+    ['denies ConfigMaps', {}, false],
+  ])('whether a local copy can lock a cluster without nodes, with a policy that %s', (_, more, warns) => {
+    const settings = { ...JOINED, localCopy: true, localCertificate: 'pem' };
+    const { diagnostics } = rendered({ policies: [policy('p', NOT_BAD, more)], settings, given: NO_ACCESS });
+
+    expect(diagnostics.some(({ code }) => code === 'no-node')).toBe(warns);
+  });
+
+  it.each([
     [{ observed: { kubernetes: '1.24' } }, 'upgrade the cluster first'],
     [
       { policies: [policy('maps', 'params != null', withParam({ name: 'a', namespace: 'b' }, 'Secret'))] },
