@@ -18,6 +18,7 @@ import { CLAUSE_PASSES, runPasses } from './passes/index.ts';
 import { simplify } from './passes/simplify.ts';
 import { LEFT_TO_FUNCTION, type PolicyTrees, policyTrees } from './policy-trees.ts';
 import { type CaseSelection, selectedCases } from './selection.ts';
+import { shortParts } from './short-parts.ts';
 import type { BindingSubject } from './subject.ts';
 import { isOfType } from './translate/lists.ts';
 import { comparison } from './translate/operators.ts';
@@ -25,7 +26,7 @@ import type { Translations } from './translate/reuse.ts';
 import { translator } from './translate/translate.ts';
 import { asCondition, sure, symbolicConstant, type Translated } from './translate/values.ts';
 import { AND, and, junctionOf, not, OR, operands, or } from './tree/logic.ts';
-import { FALSE, findNode, ident, type Node, readsAny, TooComplex, TRUE, unknown } from './tree/node.ts';
+import { FALSE, findNode, type Node, readsAny, TooComplex, TRUE, unknown } from './tree/node.ts';
 
 export interface BindingFilter {
   readonly cases: readonly CaseFilter[];
@@ -59,11 +60,6 @@ export interface FilterClause {
   readonly validation?: number;
 }
 
-/** A variable by which a mutating policy promises that it changes nothing while the variable is false. */
-export const NEEDS_PATCH = 'posternNeedsPatch';
-/** The name under which expressions, and `PolicyTrees.variables`, have the variable `NEEDS_PATCH`. */
-const NEEDS_PATCH_VARIABLE = `variables.${NEEDS_PATCH}`;
-
 /**
  * One small cache of filters for each binding name. A filter can take megabytes. So a binding with a different param in
  * each cluster keeps only a few, and does not evict the filters that all clusters share.
@@ -93,15 +89,43 @@ export function evaluatorIn(cluster: string | undefined, fallback: string = DEFA
   return { ...evaluators(version, () => constantEvaluatorFor(version)), minor: minorOf(cluster ?? KNOWN_VERSIONS[0]) };
 }
 
-/** Translates the policy for each case and param. A filter that grows too large is replaced by `unfiltered`. */
+/** Translates the policy for each case and param. A filter that grows too large is replaced by `shortFilter`. */
 function compileFilter(subject: BindingSubject, evaluator: ConstantEvaluator): BindingFilter {
-  try {
-    const treesByParam = subject.params.map((param) => ({
-      ...policyTrees(subject, param, evaluator),
-      earlier: new Map(),
-    }));
-    if (treesByParam.length === 0) return unfiltered(subject, subject.obstacle);
+  if (subject.params.length === 0) return unfiltered(subject, subject.obstacle);
 
+  const whole = translatedFilter(subject, evaluator, () =>
+    subject.params.map((param) => policyTrees(subject, param, evaluator)),
+  );
+  return whole ?? shortFilter(subject, unknown('its filter would be too large'), evaluator);
+}
+
+/**
+ * Builds a filter of only the policy's short conditions (short-parts.ts), for a binding whose whole filter does not
+ * fit. So an outage still admits the requests that they exempt.
+ */
+export function shortFilter(
+  subject: BindingSubject,
+  obstacle: Node | undefined,
+  evaluator: ConstantEvaluator,
+): BindingFilter {
+  // k8s: params are looked up before the conditions are evaluated, and a missing one can deny the request
+  const { params } = subject;
+  if (params.length === 0) return unfiltered(subject, obstacle);
+
+  // Several params count as an unknown one, since each would need its own copy of the conditions.
+  const param = params.length === 1 ? params[0] : undefined;
+  const short = translatedFilter(subject, evaluator, () => [shortParts(policyTrees(subject, param, evaluator))]);
+  return short ? { ...short, obstacle } : unfiltered(subject, obstacle);
+}
+
+/** Translates the trees of each param for each case. Returns `undefined` if they outgrow a bound of the compiler. */
+function translatedFilter(
+  subject: BindingSubject,
+  evaluator: ConstantEvaluator,
+  readTrees: () => readonly PolicyTrees[],
+): BindingFilter | undefined {
+  try {
+    const treesByParam = readTrees().map((trees) => ({ ...trees, earlier: new Map() }));
     const translated = selectedCases(subject).flatMap((selected): readonly CaseFilter[] =>
       selected.isForeign.value === true
         ? [{ ...selected, matches: TRUE, clauses: [] }]
@@ -110,7 +134,7 @@ function compileFilter(subject: BindingSubject, evaluator: ConstantEvaluator): B
     return { cases: withClausePasses(translated), obstacle: subject.obstacle ?? firstUnknown(translated) };
   } catch (error) {
     if (!(error instanceof TooComplex || error instanceof OutOfWork)) throw error;
-    return unfiltered(subject, unknown('its filter would be too large'));
+    return undefined;
   }
 }
 
@@ -158,9 +182,7 @@ function clausesOf(
 
   const matchError: FilterClause = { objection: not(and(...conditions.map(({ ok }) => ok))), effect: 'actions' };
   if ('mutations' in policy) {
-    const needsNoPatch = trees.variables.has(NEEDS_PATCH_VARIABLE)
-      ? asCondition(translate(ident(NEEDS_PATCH_VARIABLE))).isFalse
-      : FALSE;
+    const needsNoPatch = trees.needsPatch ? asCondition(translate(trees.needsPatch)).isFalse : FALSE;
     return { matches, clauses: [{ ...matchError, objection: or(matchError.objection, not(needsNoPatch)) }] };
   }
 

@@ -14,7 +14,7 @@ import { compileExpression } from '#compiler/compile';
 import type { CompiledException } from '#engine/policy';
 import { memo } from '#engine/values';
 import type { Rule } from '#engine/webhook';
-import { evaluatorIn, unfiltered } from './binding-filter.ts';
+import { type BindingFilter, evaluatorIn, shortFilter, unfiltered } from './binding-filter.ts';
 import { type Case, isWildcardRule } from './cases.ts';
 import { buildMatchConditions, type ConditionOptions, type WrittenCondition } from './conditions.ts';
 import { type EntryExceptions, type ExceptionPrecision, exceptionsAt, PRECISIONS } from './exceptions/precision.ts';
@@ -40,6 +40,8 @@ export interface EntryFilter<M> {
   /** The filters of the closed and of the open webhook. Empty for one that is not needed. */
   readonly closed: readonly ShardFilter[];
   readonly open: readonly ShardFilter[];
+  /** Set if the open webhook gets only writes that no outage may refuse (own-writes.ts). */
+  readonly isOpenOnlyForSpared: boolean;
   /** The room that its webhooks take. */
   readonly bytes: number;
   /** The level of detail at which it fitted. Pass it to `splitFilter` to get the same filter with shards. */
@@ -123,15 +125,31 @@ export function entryFilter<M extends EntryMember>(
   const withLeastDetail = (members: readonly M[]): EntryFilter<M> | undefined =>
     attemptFilter(members, exceptions, details.at(-1) as Detail, room);
 
-  return withMostDetail(all) ?? withMostDetail(mostThatFit(all, withLeastDetail, room.bytes));
+  return withMostDetail(all) ?? withMostDetail(mostThatFit(all, withLeastDetail, room));
 }
 
-/** Returns all members, with as few of them as possible left unfiltered so that the rest fit. */
+/**
+ * Returns all members, with as few of them as possible left unfiltered so that the rest fit. One that fails closed
+ * keeps its short conditions, unless not even those fit.
+ */
 function mostThatFit<M extends EntryMember>(
   all: readonly M[],
   fits: (members: readonly M[]) => EntryFilter<M> | undefined,
-  bytes: number,
+  { bytes, kubernetes }: Room,
 ): readonly M[] {
+  const shortened = (member: M, reason: string): M => {
+    const bare = withoutFilter(member, reason);
+    if (!closedEffects(bare).includes('actions')) return bare;
+
+    const filter = shortFilter(
+      member.subject,
+      bare.filter.obstacle,
+      evaluatorIn(kubernetes, member.subject.kubernetes),
+    );
+    const short = { ...member, filter: withoutSelectors(filter) };
+    return fits([short]) ? short : bare;
+  };
+
   const ranked = all
     .map((member) => {
       const alone = fits([member]);
@@ -142,11 +160,11 @@ function mostThatFit<M extends EntryMember>(
       const rank = size + tierOf(member) * bytes;
       return {
         rank,
-        kept: alone ? member : withoutFilter(member, 'its filter would be too large, or does not compile'),
+        kept: alone ? member : shortened(member, 'its filter would be too large, or does not compile'),
       };
     })
     .sort((a, b) => a.rank - b.rank)
-    .map(({ kept }) => ({ kept, dropped: withoutFilter(kept, NO_ROOM) }));
+    .map(({ kept }) => ({ kept, dropped: shortened(kept, NO_ROOM) }));
 
   // Binary search for the number of members that can keep their filters.
   const keepingFirst = (count: number): readonly M[] =>
@@ -158,7 +176,9 @@ function mostThatFit<M extends EntryMember>(
     if (fits(keepingFirst(count))) low = count;
     else high = count - 1;
   }
-  return keepingFirst(low);
+
+  const most = keepingFirst(low);
+  return low > 0 || fits(most) ? most : most.map((member) => withoutFilter(member, NO_ROOM));
 }
 
 /**
@@ -173,19 +193,21 @@ function tierOf(member: EntryMember): number {
 /**
  * Replaces a member's filter with one that takes almost no room: it sends every request for the binding's resources,
  * and does not even test the binding's selectors.
- *
- * A rule with a wildcard keeps its selectors, because they also exclude system traffic. Without them, a rule for
- * `resources: ['*']` would send each lease that a kubelet renews.
  */
 export function withoutFilter<M extends EntryMember>(member: M, reason: string): M {
   // An earlier obstacle stays the reason. A binding that needs facts would not be filtered with more room either.
-  const { cases, obstacle } = unfiltered(member.subject, member.filter.obstacle ?? unknown(reason));
+  const obstacle = member.filter.obstacle ?? unknown(reason);
+  return { ...member, filter: withoutSelectors(unfiltered(member.subject, obstacle)) };
+}
+
+/**
+ * Drops the tests of a binding's selectors from its filter. A rule with a wildcard keeps them, because they also
+ * exclude system traffic. Without them, a rule for `resources: ['*']` would send each lease that a kubelet renews.
+ */
+function withoutSelectors({ cases, obstacle }: BindingFilter): BindingFilter {
   return {
-    ...member,
-    filter: {
-      obstacle,
-      cases: cases.map((requestCase) => (requestCase.of.resource ? { ...requestCase, isSelected: TRUE } : requestCase)),
-    },
+    obstacle,
+    cases: cases.map((requestCase) => (requestCase.of.resource ? { ...requestCase, isSelected: TRUE } : requestCase)),
   };
 }
 
@@ -206,13 +228,17 @@ function attemptFilter<M extends EntryMember>(
     .map(({ subject }) => subject.policy);
   const excepted = exceptionsAt(detail.precision, closing, exceptions, evaluator);
 
-  const ownWrites = ownWritesOf(members, room.sparesOwnNamespace);
+  const isMutating = members.some(isMutatingMember);
+  // For mutations, a copy of the closed webhook gets the requests in postern's namespace.
+  const hasCopy = isMutating && room.sparesOwnNamespace;
+  const ownWrites = ownWritesOf(members, room.sparesOwnNamespace && !hasCopy);
 
   try {
     const wholeClosed = wholeWebhook(members, closedTests(members, excepted.marks), [], room);
     const wholeOpen = wholeWebhook(members, openTests(members, excepted.marks), ownWrites.cases, room);
+    const isOpenOnlyForSpared = wholeOpen.tests.length === 0;
 
-    const lookUps = members.some(isMutatingMember) ? sharedLookUp(excepted, wholeClosed.tests) : excepted;
+    const lookUps = isMutating ? sharedLookUp(excepted, wholeClosed.tests) : excepted;
     const closedOptions = { evaluator, also: FALSE, lookUp: lookUps.closed };
     const openOptions = { evaluator, also: ownWrites.condition, lookUp: lookUps.open, isTerse: detail.isTerse };
 
@@ -225,10 +251,10 @@ function attemptFilter<M extends EntryMember>(
       const open = filtersOf(openShards, openOptions);
 
       const conditions = conditionsIn([...closed, ...open]);
-      const bytes = shardBytes([...closed, ...open], room);
+      const bytes = shardBytes([...closed, ...open, ...(hasCopy ? closed : [])], room);
       const fits = bytes <= room.bytes && conditions.every(({ text }) => text.length <= MOST_CHARACTERS);
       if (fits && conditions.every(({ pieces }) => pieces.every(compiles)))
-        return { closed, open, bytes, detail, members, widened: excepted.widened() };
+        return { closed, open, isOpenOnlyForSpared, bytes, detail, members, widened: excepted.widened() };
     }
   } catch (error) {
     if (!(error instanceof TooComplex)) throw error;

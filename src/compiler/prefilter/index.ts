@@ -30,7 +30,7 @@
  */
 
 export { addedKindCondition, areOnlyForKinds, FOR_ADDED_KINDS, listAddedKinds } from './added-kinds.ts';
-export { bindingFilter, NEEDS_PATCH, readsObject } from './binding-filter.ts';
+export { bindingFilter, readsObject } from './binding-filter.ts';
 export { casesOf, isWildcardRule } from './cases.ts';
 export { compileTime } from './cost/compile-time.ts';
 export {
@@ -43,8 +43,8 @@ export {
   splitFilter,
   withoutFilter,
 } from './entry-filter.ts';
-export { sparedCondition } from './own-writes.ts';
-export { UNFILTERED_PREFIX } from './policy-trees.ts';
+export { IS_API_SERVER, IS_IN_OWN_NAMESPACE, sparedCondition } from './own-writes.ts';
+export { NEEDS_PATCH, UNFILTERED_PREFIX } from './policy-trees.ts';
 export { singleRules } from './shards.ts';
 export { type BindingSubject, bindingSubject, TOO_MANY_SELECTORS } from './subject.ts';
 export { closedEffects, type EntryMember } from './tests.ts';

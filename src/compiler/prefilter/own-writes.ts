@@ -6,7 +6,7 @@
  *
  * The *closed* webhook has `failurePolicy: Fail`, and ../webhook/parts.ts gives it the negation of `sparedCondition`.
  * entry-filter.ts adds `ownWritesOf` to the *open* one, so that the function still decides these requests while it
- * answers.
+ * answers. Mutations in postern's namespace get a webhook of their own instead (`ownNamespaceParts` in parts.ts).
  */
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { memoFor, once } from '#engine/values';
@@ -23,13 +23,14 @@ const USER = select(ident('request'), 'userInfo');
  * The condition that the API server itself makes the request:
  * `request.userInfo.?username.orValue('') == 'system:apiserver'`.
  */
-const IS_API_SERVER: Node = call(
+export const IS_API_SERVER: Node = call(
   '_==_',
   method('orValue', call('_?._', USER, constant('username')), constant('')),
   constant(API_SERVER),
 );
 
-const IS_IN_OWN_NAMESPACE: Node = call(
+/** The condition that a request is in postern's namespace. */
+export const IS_IN_OWN_NAMESPACE: Node = call(
   '_==_',
   method('orValue', call('_?._', ident('request'), constant('namespace')), constant('')),
   constant(OWN_NAMESPACE),

@@ -33,7 +33,12 @@ export interface PolicyTrees {
   readonly conditions: readonly Node[];
   readonly validations: readonly Node[];
   readonly annotations: readonly Node[];
+  /** The definition of the variable `NEEDS_PATCH`, if the policy has it. */
+  readonly needsPatch: Node | undefined;
 }
+
+/** A variable by which a mutating policy promises that it changes nothing while the variable is false. */
+export const NEEDS_PATCH = 'posternNeedsPatch';
 
 /**
  * A policy's author keeps a variable out of the filter by a name that begins like this. The function then decides each
@@ -115,5 +120,6 @@ export function policyTrees(
     conditions: readAll('matchConditions', policy.matchConditions, 'expression'),
     validations: readAll('validations', validations, 'expression'),
     annotations: readAll('auditAnnotations', auditAnnotations, 'valueExpression'),
+    needsPatch: variables.get(`variables.${NEEDS_PATCH}`),
   };
 }

@@ -44,8 +44,9 @@ export function selectedCases(subject: BindingSubject): readonly CaseSelection[]
     .filter(({ isSelected }) => isSelected.value !== false);
 }
 
-function selectCase(subject: BindingSubject, { rule, condition }: RequestSelector, of: Case): CaseSelection {
-  const isSelected = selectorTree(condition, of);
+function selectCase(subject: BindingSubject, selector: RequestSelector, of: Case): CaseSelection {
+  const { rule, condition, ruleCondition = 'true' } = selector;
+  const isSelected = and(selectorTree(condition, of), selectorTree(ruleCondition, of));
   // No known cluster serves this resource. If one does, nothing is known of its objects, so all of them are sent.
   if (of.isUnserved) return { of, isSelected: TRUE, isForeign: TRUE };
   // A case without a schema has shapes that fit any version, so only the version that the policy gets matters.

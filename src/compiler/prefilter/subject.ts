@@ -27,6 +27,8 @@ import { type Node, unknown } from './tree/node.ts';
 export interface RequestSelector {
   readonly rule: Rule;
   readonly condition: string;
+  /** Further such CEL that follows from `rule` alone, so the digest does not need it. */
+  readonly ruleCondition?: string;
 }
 
 export interface BindingSubject {
@@ -159,7 +161,7 @@ function digestOf({ policy, scopes, selectors, kubernetes, params, obstacle }: O
       kubernetes,
       'mutations' in policy,
       scopes,
-      selectors,
+      selectors.map(({ rule, condition }) => ({ rule, condition })),
       matchConstraints?.resourceRules ?? [],
       obstacle?.name ?? '',
       params.map(paramJson),

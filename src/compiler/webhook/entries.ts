@@ -33,6 +33,8 @@ export interface EntryPlan {
   readonly splitBy?: readonly Checks[];
   /** Set for each of the entries that such a split produces. */
   readonly share?: Share;
+  /** Set if it is for mutations of both failure policies (mixed-entries.ts). Its own is then `Fail`. */
+  readonly isMixed?: true;
 }
 
 export interface PolicyWithBinding {

@@ -14,7 +14,7 @@ import type { ClientConfig, ServiceReference, Webhook, WebhookConfiguration } fr
 import { CACHED_ENTRIES, type Caller, callerText, policiesOfEntry } from '#engine/webhook';
 import { accessVariants } from './access-variants.ts';
 import { nameWith } from './parts.ts';
-import { NO_AKS_EXEMPTIONS } from './providers.ts';
+import { providerLabels } from './providers.ts';
 import { caBundleLengthOf } from './room.ts';
 import { planRouting, type Routing, type RoutingOptions } from './routing.ts';
 import { type RoutingEntry, webhooksOf } from './routing-entry.ts';
@@ -101,9 +101,9 @@ export function configurationsOf(
   const configuration = (phase: Phase, name: string, isLate?: true): CommentedDocument => {
     const members = installed.filter(({ entry, webhook }) => entry.phase === phase && webhook.isLate === isLate);
     const webhooks = members.map((member) => withClientConfig(member, address));
-    // The label keeps AKS from adding its exemptions. fleet/operations also writes this metadata without coming here:
-    // `withEntries` (which drops any other label), `preflightConfiguration` and `vacatedConfiguration`.
-    const metadata = { name, labels: NO_AKS_EXEMPTIONS };
+    // fleet/operations also writes this metadata without coming here: `withEntries` (which drops any other label),
+    // `preflightConfiguration` and `vacatedConfiguration`.
+    const metadata = { name, labels: providerLabels(address) };
     return {
       object: { apiVersion: 'admissionregistration.k8s.io/v1', kind: KINDS[phase], metadata, webhooks },
       comments: compiled ? webhookComments(members, compiled) : [],

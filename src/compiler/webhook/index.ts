@@ -48,10 +48,10 @@ export {
   UNFILTERED_EFFECT,
   WIDENED,
 } from './outage.ts';
-export { keptConditions, part } from './parts.ts';
+export { keptConditions, OWN_NAMESPACE_PREFIX, part } from './parts.ts';
 export { type PatchDependency, patchDependencies } from './patch-dependencies.ts';
 export { PROBE_WEBHOOK, type ProbeKind, probeObject, probeWebhook } from './probe-entry.ts';
-export { AKS_LABEL, NO_AKS_EXEMPTIONS, PROVIDER_FACTS, type Provider } from './providers.ts';
+export { AKS_LABEL, NO_AKS_EXEMPTIONS, PROVIDER_FACTS, type Provider, providerLabels } from './providers.ts';
 export { replacementBy } from './replacement.ts';
 export { caBundleLengthOf } from './room.ts';
 export {

@@ -25,6 +25,7 @@ import {
   planEntries,
 } from './entries.ts';
 import { mixedVersions } from './generation-warnings.ts';
+import { canMix, planMixedEntries } from './mixed-entries.ts';
 import { joinEntries } from './order/join-entries.ts';
 import { sortEntries } from './order/sort-entries.ts';
 import { splitRequests } from './order/split-requests.ts';
@@ -71,20 +72,43 @@ const MOST_MUTATING_CALLS = 3;
 const SPLIT_LIMITS = [16, 8, 4, 2];
 
 /**
- * Chooses the entries of a phase. With `mutateFirst`, mutating entries are joined if a request could otherwise make too
- * many calls, and if the joined layout fits and makes fewer.
+ * Chooses the entries of a phase. With `mutateFirst` and a prefilter, mutations of both failure policies share entries
+ * (mixed-entries.ts) if that makes fewer calls.
  */
 export function layOutEntries(phase: Phase, views: Views, options: LayoutOptions): EntryLayout {
   const layOut = layoutMaker(phase, views, options);
   if (phase === 'validate') return validatingLayout(layOut, views[0], options);
 
-  const separate = layOut(planEntries);
+  const unmixed = mutatingLayout(layOut, planEntries, views[0], options);
+  const mayMix = options.mutateFirst && options.isFiltered && unmixed.entries.length > 1;
+  if (!mayMix) return unmixed;
+
+  const unmixable = new Set(
+    views.flatMap((view) =>
+      boundIn(view, phase, options).flatMap((bound) => (canMix(bound, view) ? [] : bound.binding.name)),
+    ),
+  );
+  const mixed = mutatingLayout(layOut, (bound) => planMixedEntries(bound, unmixable), views[0], options);
+  return mostCalls(mixed, options) < mostCalls(unmixed, options) ? mixed : unmixed;
+}
+
+/**
+ * Lays out the mutating entries of a grouping. With `mutateFirst`, they are joined if a request could otherwise make
+ * too many calls, and if the joined layout fits and makes fewer.
+ */
+function mutatingLayout(
+  layOut: (grouping: Grouping) => EntryLayout,
+  grouping: Grouping,
+  main: CompiledPolicies,
+  options: LayoutOptions,
+): EntryLayout {
+  const separate = layOut(grouping);
   const calls = options.mutateFirst ? mostCalls(separate, options) : 0;
   if (calls <= MOST_MUTATING_CALLS) return separate;
 
-  const exceptions = views[0].activeExceptions ?? [];
+  const exceptions = main.activeExceptions ?? [];
   for (const mostWebhooks of SPLIT_LIMITS) {
-    const joined = layOut((bound) => joinEntries(planEntries(bound), { ...options, mostWebhooks, exceptions }));
+    const joined = layOut((bound) => joinEntries(grouping(bound), { ...options, mostWebhooks, exceptions }));
     if (leavesRoomForFilters(joined.entries, options)) return mostCalls(joined, options) < calls ? joined : separate;
   }
   return separate;

@@ -244,7 +244,8 @@ function outdatedIn(
   const exact = entry.prefilter?.exact;
   const isOpen = (member: BindingSubject): boolean => !isClosed(entry, member, excluded);
   if (!exact) {
-    const notYetRefused = entry.closedTerms ? enforcing.filter(isOpen).map(({ binding }) => binding.name) : [];
+    const closing = entry.closedTerms ? enforcing.filter((member) => shouldClose(entry, member)) : [];
+    const notYetRefused = closing.filter(isOpen).map(({ binding }) => binding.name);
     return { stillRefused: [], notYetRefused, newExceptions: [], endedExceptions: [] };
   }
 

@@ -5,18 +5,18 @@
  * and *open* ones (`Ignore`) for all else that needs the function. Each of the two can be split by resource into
  * *shards*. prefilter.ts supplies their conditions, and this file adds the names and the fixed conditions.
  */
-import { type ShardFilter, sparedCondition } from '#compiler/prefilter';
-import type { MatchCondition } from '#engine/kubernetes';
+import { IS_API_SERVER, IS_IN_OWN_NAMESPACE, type ShardFilter, sparedCondition } from '#compiler/prefilter';
+import { type MatchCondition, NAMESPACE_NAME } from '#engine/kubernetes';
 import { isExcluded, NOT_EXCLUDED, OWN_NAMESPACE } from '#engine/webhook';
 import type { EntryShard, RoutingEntry } from './routing-entry.ts';
 
 /** How the names of a prefilter's match conditions begin. */
 export const PREFILTER = 'postern/prefilter';
 
-/** The name of the condition that lets the open twin of an unfiltered webhook get what no outage may refuse. */
+/** The name of the condition that lets an open webhook get only what no outage may refuse. */
 export const SPARED = 'postern/never-refused';
 
-/** How the name of that twin begins in a cluster without match conditions. */
+/** How the name of a webhook begins that selects only postern's namespace. */
 export const OWN_NAMESPACE_PREFIX = 'own-namespace.';
 
 /** Whether the requests in postern's namespace reach the webhooks, and so must be kept from the closed ones. */
@@ -47,6 +47,7 @@ const CLOSED_NAMES = {
 interface Conditions {
   readonly closed: readonly ShardFilter[];
   readonly open: readonly ShardFilter[];
+  readonly isOpenOnlyForSpared?: boolean;
 }
 
 /**
@@ -58,7 +59,7 @@ interface Conditions {
  */
 export function filteredParts(
   entry: RoutingEntry,
-  { closed, open }: Conditions,
+  { closed, open, isOpenOnlyForSpared }: Conditions,
   isExact: boolean,
   excluded: readonly string[],
 ): readonly EntryShard[] {
@@ -67,12 +68,36 @@ export function filteredParts(
   const prefix = entry.phase === 'mutate' ? CLOSED_NAMES.mutate : validatingPrefix;
 
   const closedConditions = [...keptConditions(entry), refusableCondition(excluded)];
-  const parts = [
-    ...shardParts({ name: `${prefix}.${name}`, failurePolicy: 'Fail' }, closedConditions, closed),
-    ...shardParts({ name, failurePolicy: 'Ignore' }, keptConditions(entry), open),
-  ];
-  // Mutating webhooks run in their order, and the open one must see the object before the closed one changes it.
-  return entry.phase === 'mutate' ? parts.toReversed() : parts;
+  const closedParts = shardParts({ name: `${prefix}.${name}`, failurePolicy: 'Fail' }, closedConditions, closed);
+  const openParts = (marks: readonly MatchCondition[]): readonly EntryShard[] =>
+    shardParts({ name, failurePolicy: 'Ignore' }, [...keptConditions(entry), ...marks], open);
+  if (entry.phase === 'validate') return [...closedParts, ...openParts([])];
+
+  // The condition changes nothing, but tells timeouts.ts that other requests do not wait for this webhook.
+  const marks = isOpenOnlyForSpared ? [{ name: SPARED, expression: IS_API_SERVER.text }] : [];
+  const ownParts = sparesOwnNamespace(excluded) ? ownNamespaceParts(entry, closed) : [];
+  // Mutating webhooks run in their order, and the open one must see the object before another one changes it.
+  return [...closedParts, ...ownParts, ...openParts(marks)].toReversed();
+}
+
+/**
+ * Builds copies of the closed mutating webhooks that fail open, for postern's namespace. The API server compiles their
+ * conditions only for requests that pass their selector.
+ *
+ * Mutating webhooks are called one after the other. If they sent that namespace's requests without a filter, a function
+ * that hangs would use up the time of a Pod that needs no patch, and so keep its own Pods from starting. Validating
+ * webhooks need no such copy, because they are called all at once.
+ */
+function ownNamespaceParts(entry: RoutingEntry, closed: readonly ShardFilter[]): readonly EntryShard[] {
+  const { name, namespaceSelector } = entry.webhook;
+  const isOwn = { key: NAMESPACE_NAME, operator: 'In', values: [OWN_NAMESPACE] };
+  const matchExpressions = [...(namespaceSelector?.matchExpressions ?? []), isOwn];
+  // An object without a namespace passes every selector, and the open webhook gets the API server's writes.
+  const condition = { name: SPARED, expression: `${IS_IN_OWN_NAMESPACE.text} && !(${IS_API_SERVER.text})` };
+
+  const whole = { name: `${OWN_NAMESPACE_PREFIX}${name}`, failurePolicy: 'Ignore' } as const;
+  const parts = shardParts(whole, [...keptConditions(entry), condition], closed);
+  return parts.map((part) => ({ ...part, namespaceSelector: { matchExpressions } }));
 }
 
 /**
@@ -130,7 +155,7 @@ export function keptConditions({ webhook, checks }: RoutingEntry): readonly Matc
   return webhook.matchConditions?.filter(isKept) ?? [];
 }
 
-/** Whether an unfiltered webhook gets only the requests that no outage may refuse. */
+/** Whether a webhook gets only the requests that no outage may refuse. */
 export function isForSpared({
   name,
   matchConditions = [],

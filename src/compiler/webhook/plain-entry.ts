@@ -24,6 +24,7 @@ import { carriedBy } from './access-variants.ts';
 import { inPolicyOrder } from './conversions.ts';
 import type { EntryPlan, EntrySettings } from './entries.ts';
 import { filterOf } from './filter.ts';
+import { NOT_JOINING_NODE } from './joining-nodes.ts';
 import type { RoutingEntry } from './routing-entry.ts';
 import { type MatchTerm, NOT_SYSTEM_TRAFFIC } from './terms.ts';
 
@@ -74,7 +75,7 @@ export function plainEntries(
   const { lacks, timeoutSeconds } = settings;
 
   return plans.map((plan, index) => {
-    const { checks, share } = plan;
+    const { checks, share, isMixed } = plan;
     const name = entryName({ ...plan.scope, ...(lacks && { lacks }) });
     const wanted = plan.bound.flatMap((member) => member.terms);
     const terms = checkableTerms(wanted, settings);
@@ -89,7 +90,8 @@ export function plainEntries(
       admissionReviewVersions: ['v1'],
       ...(phase === 'mutate' && { reinvocationPolicy: plan.reinvocationPolicy }),
     };
-    return { phase, name, checks, terms, webhook, ...(carried.length > 0 && { carried }), ...(share && { share }) };
+    const optional = { ...(carried.length > 0 && { carried }), ...(share && { share }), ...(isMixed && { isMixed }) };
+    return { phase, name, checks, terms, webhook, ...optional };
   });
 }
 
@@ -112,8 +114,8 @@ export function acceptsExpression(kubernetes: string | undefined, expression: st
 
 /**
  * Drops from the terms what the API server cannot check: conditions that are too new for it and, if the conditions are
- * too long or not supported, all but the rules, the shared selectors and `NOT_SYSTEM_TRAFFIC`. The entry then gets more
- * requests, and the function matches them.
+ * too long or not supported, all but the rules, the shared selectors and the conditions that spare system traffic. The
+ * entry then gets more requests, and the function matches them.
  */
 export function checkableTerms(
   all: readonly MatchTerm[],
@@ -134,7 +136,7 @@ export function checkableTerms(
       rule: term.rule,
       namespaces,
       objects,
-      conditions: term.conditions.filter(({ name }) => name === NOT_SYSTEM_TRAFFIC),
+      conditions: term.conditions.filter(({ name }) => name === NOT_SYSTEM_TRAFFIC || name === NOT_JOINING_NODE),
     })),
   );
 }

@@ -34,7 +34,9 @@ export const PROVIDER_FACTS: Readonly<Record<Provider, ProviderFacts>> = {
     managedNamespaces: /^(kube-system|gke-.+)$/,
   },
   // Azure/AKS#1802
-  aks: { ...PLAIN, callsUrls: false },
+  // From Kubernetes 1.36, AKS Automatic keeps mutations out of its system namespaces (the changelog of Azure/AKS). It
+  // publishes no list of them, so these are the namespaces of its add-ons.
+  aks: { ...PLAIN, callsUrls: false, managedNamespaces: /^(kube-system|aks-.+|(app-routing|gatekeeper)-system)$/ },
   'self-managed': PLAIN,
 };
 
@@ -44,6 +46,18 @@ export const PROVIDER_FACTS: Readonly<Record<Provider, ProviderFacts>> = {
  * configuration has it, since an export does not see its cluster.
  */
 export const NO_AKS_EXEMPTIONS: Readonly<Record<string, string>> = { 'admissions.enforcer/disabled': 'true' };
+
+/**
+ * The label that keeps Gardener's remediator away. Without it, the remediator lets a webhook fail open, or takes
+ * namespaces out of it, if its rules match what the cluster needs to start. That guards against webhooks which run in
+ * the cluster itself, so only configurations that call a URL get the label.
+ */
+const NO_GARDENER_REMEDIATION = { 'remediation.webhook.shoot.gardener.cloud/exclude': 'true' };
+
+/** Returns the labels of a configuration whose webhooks call this address. */
+export function providerLabels(address: object | undefined): Readonly<Record<string, string>> {
+  return address && 'url' in address ? { ...NO_AKS_EXEMPTIONS, ...NO_GARDENER_REMEDIATION } : NO_AKS_EXEMPTIONS;
+}
 
 /** The key of the label that AKS puts, with the value `aks`, on what it manages. */
 export const AKS_LABEL = 'kubernetes.azure.com/managedby';

@@ -31,8 +31,8 @@ const CONFIGURATION_BYTES = 250_000;
 /** What the entries may take before they get their filters. */
 const UNFILTERED_BYTES = 220_000;
 
-/** For the URL and the certificates of one webhook. It is generous, so that a new certificate changes no filter. */
-const ADDRESS_BYTES = 4_000;
+/** What the filters leave free for each webhook, on average, for the condition of own-object-conditions.ts. */
+const SPARE_BYTES = 700;
 /** For an address without its certificates and the name of its entry. */
 const URL_BYTES = 500;
 
@@ -114,7 +114,7 @@ export function fittedFilters(wanted: readonly WantedFilter[], options: RoomOpti
 
 /**
  * Computes the bytes that are left in a configuration with these finished entries. `isLate` chooses the second mutating
- * configuration. Addresses count with their real size, so some room remains also beside a full prefilter.
+ * configuration. `SPARE_BYTES` do not count, so some room remains also beside a full prefilter.
  */
 export function countSpareBytes(entries: readonly RoutingEntry[], isLate: boolean, limits: AddressLimits): number {
   const sizes = entries.flatMap((entry) => {
@@ -222,11 +222,9 @@ function unfilteredBytes(entry: RoutingEntry, room: SharedRoom): number {
   return 2 * webhookBytes(entry, room);
 }
 
-/**
- * Estimates the size of one webhook. With many entries there is no room for the generous `ADDRESS_BYTES`, so the
- * address counts with its real size.
- */
+/** Estimates the size of one webhook with its address. With many entries there is no room for `SPARE_BYTES`. */
 function webhookBytes({ name, webhook, carried = [] }: RoutingEntry, { entries, caBundleLength }: SharedRoom): number {
-  const address = entries.length > MOST_CHECKED ? URL_BYTES + name.length + caBundleLength : ADDRESS_BYTES;
-  return jsonBytes(JSON.stringify(webhook) + carried.join()) + address;
+  const address = URL_BYTES + name.length + caBundleLength;
+  const spare = entries.length > MOST_CHECKED ? 0 : SPARE_BYTES;
+  return jsonBytes(JSON.stringify(webhook) + carried.join()) + address + spare;
 }

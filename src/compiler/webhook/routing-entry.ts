@@ -8,6 +8,7 @@
  */
 import type { Phase } from '#engine/policy';
 import type { Checks, Pair, Rule, Webhook, WebhookRule } from '#engine/webhook';
+import { mayMatchClusterScoped } from './scopes.ts';
 import type { MatchTerm } from './terms.ts';
 
 export interface RoutingEntry {
@@ -41,6 +42,8 @@ export interface RoutingEntry {
    */
   readonly carried?: readonly string[];
   readonly share?: Share;
+  /** Set if it is for mutations of both failure policies (mixed-entries.ts). Only those with `Fail` fail closed. */
+  readonly isMixed?: true;
 }
 
 /**
@@ -120,4 +123,17 @@ export function webhooksOf({
   parts,
 }: RoutingEntry): readonly (RoutingEntry['webhook'] & Pick<EntryShard, 'isLate' | 'pair'>)[] {
   return parts?.map((part) => ({ ...webhook, ...part })) ?? [webhook];
+}
+
+/**
+ * Gives `scope: Namespaced` to each rule of an entry's webhooks whose resources are all built in and namespaced. They
+ * match the same requests, but GKE reports a webhook with the scope `*` as unsafe for the control plane.
+ */
+export function withNamespacedScopes(entry: RoutingEntry): RoutingEntry {
+  const narrowRule = (rule: WebhookRule): WebhookRule =>
+    mayMatchClusterScoped({ scope: '*', ...rule }) ? rule : { ...rule, scope: 'Namespaced' };
+  const narrow = <Webhook extends { readonly rules?: readonly WebhookRule[] }>(webhook: Webhook): Webhook =>
+    webhook.rules ? { ...webhook, rules: webhook.rules.map(narrowRule) } : webhook;
+
+  return { ...entry, webhook: narrow(entry.webhook), ...(entry.parts && { parts: entry.parts.map(narrow) }) };
 }

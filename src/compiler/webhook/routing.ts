@@ -30,7 +30,7 @@ import { addOwnObjectConditions, warnOfUnsparedObjects } from './own-object-cond
 import { acceptsExpression } from './plain-entry.ts';
 import { withPrefilters } from './prefilter.ts';
 import { PROVIDER_FACTS, type Provider } from './providers.ts';
-import type { RoutingEntry } from './routing-entry.ts';
+import { type RoutingEntry, withNamespacedScopes } from './routing-entry.ts';
 import { stallWarnings } from './stall-warning.ts';
 import { timeoutWarnings } from './timeouts.ts';
 import { withUnfilteredParts } from './unfiltered-parts.ts';
@@ -132,7 +132,7 @@ export function planRouting(
     const filtered = compilesFilters ? withPrefilters(plain, input) : plain;
     // INVARIANT: a layout has one plan for each entry
     const divided = filtered.map((entry, index) =>
-      withUnfilteredParts(entry, plans[index] as EntryPlan, main, layoutOptions),
+      withNamespacedScopes(withUnfilteredParts(entry, plans[index] as EntryPlan, main, layoutOptions)),
     );
     if (settings.lacks === 'conditions') return divided;
 

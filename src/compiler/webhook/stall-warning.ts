@@ -10,6 +10,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import type { Rule } from '#engine/webhook';
 import { heaviestChains } from './call-chains.ts';
+import { OWN_NAMESPACE_PREFIX } from './parts.ts';
 import { countWebhookCopies, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 import { subjectsOf } from './subjects.ts';
 
@@ -57,17 +58,19 @@ export function stallWarnings(
 
 /**
  * Finds the request that waits longest. A request compiles the conditions of all webhooks whose rules and selectors
- * match it, one after the other.
+ * match it, one after the other. The copies for postern's namespace do not count.
  */
 function longestStall(entries: readonly RoutingEntry[]): Stall | undefined {
   const webhooks = entries.flatMap((entry, index) =>
-    webhooksOf(entry).map(({ matchConditions = [], ...webhook }, part) => ({
-      rules: scopedRules(webhook),
-      namespaces: entry.checks.namespace,
-      // A webhook is installed once for each combination of answers to its access checks.
-      weight: countWebhookCopies(entry) * sum(matchConditions.map(({ expression }) => compileTime(expression))),
-      key: `${index} ${part}`,
-    })),
+    webhooksOf(entry)
+      .filter(({ name }) => !name.startsWith(OWN_NAMESPACE_PREFIX))
+      .map(({ matchConditions = [], ...webhook }, part) => ({
+        rules: scopedRules(webhook),
+        namespaces: entry.checks.namespace,
+        // A webhook is installed once for each combination of answers to its access checks.
+        weight: countWebhookCopies(entry) * sum(matchConditions.map(({ expression }) => compileTime(expression))),
+        key: `${index} ${part}`,
+      })),
   );
 
   const [longest] = heaviestChains(webhooks);

@@ -20,6 +20,7 @@ import { allPolicies, type CompiledPolicy } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { CACHED_ENTRIES, EVERYTHING, policiesOfEntry } from '#engine/webhook';
 import { allOf, namespaceText, objectLabelsCondition, ruleText } from './condition-text.ts';
+import { NOT_JOINING_NODE } from './joining-nodes.ts';
 import { type RoutingEntry, scopedRules } from './routing-entry.ts';
 import { mayMatchClusterScoped } from './scopes.ts';
 import { bindingTerms } from './terms.ts';
@@ -70,12 +71,14 @@ function selectorsOf(
     // The prefilter is compiled separately for each operation and resource (../prefilter/cases.ts). So the condition
     // need not test the operation nor, without wildcards, the group and resource.
     const leftToTest = isWildcardRule(rule) ? { ...rule, operations: ['*'] } : { ...EVERYTHING, scope: rule.scope };
+    const ofRule = conditions.find(({ name }) => name === NOT_JOINING_NODE);
     const texts = [
       ruleText(leftToTest, false),
-      ...conditions.map(({ expression }) => expression),
+      ...conditions.filter((condition) => condition !== ofRule).map(({ expression }) => expression),
       namespaceText(namespaces),
     ];
-    return { rule, condition: allOf([...texts, ...objects.map(objectLabelsCondition)]) };
+    const condition = allOf([...texts, ...objects.map(objectLabelsCondition)]);
+    return { rule, condition, ...(ofRule && { ruleCondition: ofRule.expression }) };
   });
 }
 
@@ -98,17 +101,19 @@ export function filterIn(
 
 /**
  * Decides which effects of a binding fail closed. The denials of a validating policy with `failurePolicy: Fail` do so
- * if the binding is filtered. Warnings never do. Other denials and patches follow the entry's failure policy.
+ * if the binding is filtered. Warnings never do. Other denials and patches follow the entry's failure policy, or in
+ * a mixed entry that of their policy.
  *
  * In the result, `actions` is what the binding's actions cause, or a patch. `denial` is an error that denies whatever
  * the actions are. For a `Warn` binding it fails closed only if the filter is exact, and so tells that there is one.
  */
 export function failModeOf(
   { policy, binding }: BindingSubject,
-  { webhook }: RoutingEntry,
+  { webhook, isMixed }: RoutingEntry,
 ): Pick<EntryMember, 'closes' | 'closesIfFiltered'> {
   const blocking: EntryMember['closes'] = isEnforcing(binding) ? ['actions', 'denial'] : ['denial'];
-  const closes = webhook.failurePolicy === 'Fail' && isEnforcing(binding) ? blocking : [];
+  const failsClosed = webhook.failurePolicy === 'Fail' && !(isMixed && policy.failurePolicy === 'Ignore');
+  const closes = failsClosed && isEnforcing(binding) ? blocking : [];
   const isStrictValidation = 'validations' in policy && policy.failurePolicy !== 'Ignore';
   return { closes, closesIfFiltered: isStrictValidation ? blocking : closes };
 }

@@ -29,10 +29,11 @@ import {
   systemTraffic,
 } from '#engine/webhook';
 import { amongText, anyOfText, namedCondition, nameText, ruleText } from './condition-text.ts';
+import { unlessJoiningNode } from './joining-nodes.ts';
 import { safeCondition } from './safe-condition.ts';
 import { mayPassEverySelector } from './scopes.ts';
 
-/** The name of the one condition that an entry must not drop: the function does not check it again. */
+/** The name of a condition that an entry must not drop: the function does not check it again. */
 export const NOT_SYSTEM_TRAFFIC = 'not-system-traffic';
 
 export interface MatchTerm {
@@ -135,6 +136,7 @@ function ruleConditions(
     ...namedCondition('api-version', versions),
     ...namedCondition('not-excluded', [noneOf(exclusions)]),
     ...namedCondition(NOT_SYSTEM_TRAFFIC, [noneOf(spared)]),
+    ...unlessJoiningNode(rule),
   ];
 }
 

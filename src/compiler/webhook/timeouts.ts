@@ -23,6 +23,7 @@ interface TimedRouting {
 interface Wait extends PossibleCall {
   readonly isMutating: boolean;
   readonly failsOpen: boolean;
+  readonly entry: RoutingEntry;
 }
 
 /**
@@ -66,6 +67,7 @@ function waitsIn(entries: readonly RoutingEntry[]): readonly Wait[] {
           key: isMutating ? `${index} ${webhook.isLate}` : 'validate',
           isMutating,
           failsOpen: webhook.failurePolicy === 'Ignore',
+          entry,
         };
       }),
   );
@@ -81,13 +83,23 @@ function slowText({ request, weight }: CallChain<Wait>, timeout: number): string
   return `a request for ${request.resources} can make ${weight} calls of up to ${timeout} seconds each, and the API server gives up after ${REQUEST_SECONDS} seconds. So a slow function can fail it although each call is in time, and one that hangs refuses it`;
 }
 
-/** Writes the advice on how to make fewer mutating calls. */
-function fewerCallsText({ mutateFirst, entries }: TimedRouting): string {
+/** Writes the advice on how to make fewer mutating calls, by what keeps the calls of a chain apart. */
+function fewerCallsText({ mutateFirst }: TimedRouting, { calls }: CallChain<Wait>): string {
   if (!mutateFirst) return 'let `mutateFirst: true` join the mutating calls';
 
+  const entries = calls.filter(({ isMutating }) => isMutating).map(({ entry }) => entry);
+  if (entries.some(({ checks }) => checks.namespace.length > 0)) return fewerSelectorsText(entries);
+
+  const hasOneName = entries.every(({ name }) => name === entries[0]?.name);
+  if (hasOneName) return 'give the mutations `reinvocationPolicy: Never`, if they need not see what other webhooks add';
+  return entries.some(({ name }) => name.split('.').includes('ignore'))
+    ? 'give the mutations the same `failurePolicy`: one with `Ignore` gets calls of its own if it needs cluster data, is for a custom kind, or has `reinvocationPolicy: Never`'
+    : 'give the mutations the same `reinvocationPolicy`, API versions and `authorizer` conditions, so that they share a call';
+}
+
+function fewerSelectorsText(entries: readonly RoutingEntry[]): string {
   const selectsNamespaceObjects = entries.some(
-    ({ phase, checks, terms }) =>
-      phase === 'mutate' && checks.namespace.length > 0 && terms.some(({ rule }) => mayMatchNamespaces(rule)),
+    ({ checks, terms }) => checks.namespace.length > 0 && terms.some(({ rule }) => mayMatchNamespaces(rule)),
   );
   return selectsNamespaceObjects
     ? 'give Namespaces a mutation of their own with an `objectSelector`: a `namespaceSelector` on a mutation that matches them keeps all mutations with that selector from sharing a call'
@@ -98,11 +110,11 @@ function fewerCallsText({ mutateFirst, entries }: TimedRouting): string {
 const SHORTEST_ADVISED_SECONDS = 2;
 
 /** Builds the warning. Its help names the longest timeout with which the chain would fit, if there is one. */
-function timeoutWarning(message: string, { weight }: CallChain<Wait>, routing: TimedRouting): Diagnostic {
-  const fitting = Math.floor((REQUEST_SECONDS - 1) / weight);
+function timeoutWarning(message: string, chain: CallChain<Wait>, routing: TimedRouting): Diagnostic {
+  const fitting = Math.floor((REQUEST_SECONDS - 1) / chain.weight);
   const remedies = [
     ...(fitting >= SHORTEST_ADVISED_SECONDS ? [`set \`timeoutSeconds: ${fitting}\` in postern.yaml`] : []),
-    fewerCallsText(routing),
+    fewerCallsText(routing, chain),
   ];
   const help = `${remedies.join(', or ')} (docs/guides/fail-modes.md#a-function-that-hangs)`;
   return { severity: 'warning', code: 'timeouts-add-up', message, help };

@@ -51,19 +51,20 @@ export function withUnfilteredParts(
 
 /** Returns the terms of the entry's bindings that deny or patch, or `undefined` if all its requests must fail closed. */
 function closedTermsOf(
-  { phase, name, terms }: RoutingEntry,
+  { phase, name, terms, isMixed }: RoutingEntry,
   main: CompiledPolicies,
   settings: WebhookSettings,
 ): readonly MatchTerm[] | undefined {
   const inEntry = allPolicies(policiesOfEntry(main, phase, name)).flatMap(({ bindings }) => bindings);
   const enforcing = new Set(inEntry.filter(isEnforcing).map((binding) => binding.name));
   const wanted = boundIn(main, phase, settings).flatMap((bound) =>
-    enforcing.has(bound.binding.name) ? bound.terms : [],
+    enforcing.has(bound.binding.name) && bound.failurePolicy === 'Fail' ? bound.terms : [],
   );
   if (wanted.length === 0) return [];
 
   // The patch of one webhook could make a request match the other too, and its mutations would then run twice.
-  if (phase === 'mutate') return undefined;
+  // Those of a mixed entry bear that.
+  if (phase === 'mutate' && !isMixed) return undefined;
 
   const closedTerms = checkableTerms(wanted, settings);
   return terms.every((term) => includesTerm(closedTerms, term)) ? undefined : closedTerms;

@@ -88,6 +88,7 @@ test('the whole configuration, as YAML', () => {
       name: postern
       labels:
         admissions.enforcer/disabled: "true"
+        remediation.webhook.shoot.gardener.cloud/exclude: "true"
     webhooks:
     # Policies: p1.
     # While postern does not answer, requests are admitted.
@@ -100,6 +101,7 @@ test('the whole configuration, as YAML', () => {
         apiGroups: [""]
         apiVersions: [v1]
         resources: [pods]
+        scope: Namespaced
       matchPolicy: Equivalent
       namespaceSelector:
         matchExpressions:
@@ -118,6 +120,7 @@ test('the whole configuration, as YAML', () => {
       name: postern
       labels:
         admissions.enforcer/disabled: "true"
+        remediation.webhook.shoot.gardener.cloud/exclude: "true"
     webhooks:
     # Policies: p0.
     # While postern does not answer, requests are admitted.
@@ -130,6 +133,7 @@ test('the whole configuration, as YAML', () => {
         apiGroups: [""]
         apiVersions: [v1]
         resources: [pods]
+        scope: Namespaced
       matchPolicy: Equivalent
       namespaceSelector:
         matchExpressions:
@@ -283,7 +287,7 @@ describe('the API server matches, not the function', () => {
       { match: { resourceRules: [UPDATES] } },
       { match: { resourceRules: [{ ...UPDATES, resources: ['secrets'] }] } },
     ]);
-    expect(entry?.rules).toEqual([{ ...UPDATES, resources: ['pods', 'secrets'] }]);
+    expect(entry?.rules).toEqual([{ ...UPDATES, resources: ['pods', 'secrets'], scope: 'Namespaced' }]);
   });
 
   test('a wildcard does not cover what nodes and the control plane write all the time', () => {
@@ -299,7 +303,7 @@ describe('the API server matches, not the function', () => {
     const spec = { paramKind: { apiVersion: 'example.com/v1', kind: 'Limit' } };
     const binding = { resourceRules: [DEPLOYMENTS], namespaceSelector: { matchLabels: { env: 'prod' } } };
     const [entry] = entries([{ spec, bindings: [binding] }]);
-    expect(entry?.rules).toEqual([PODS]);
+    expect(entry?.rules).toEqual([{ ...PODS, scope: 'Namespaced' }]);
     expect(entry?.namespaceSelector?.matchExpressions).toHaveLength(1);
   });
 

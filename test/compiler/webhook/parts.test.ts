@@ -20,7 +20,7 @@ it.each([
     'a mutation, whose open webhook comes first',
     'mutate',
     true,
-    [`Ignore ${USUAL}`, `Fail postern-object-needs-a-patch.${USUAL}`],
+    [`Ignore ${USUAL}`, `Ignore own-namespace.${USUAL}`, `Fail postern-object-needs-a-patch.${USUAL}`],
   ],
 ])('the webhooks of %s', (_, phase, isExact, expected) => {
   expect(

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { planRouting } from '#compiler/webhook/routing.ts';
 import { hashOf } from '#engine/webhook';
 import { add, mutation, patching, policy, withParam } from '../../support/fixtures/manifests.ts';
-import { exceptionFor, has, viewFrom, where } from './fixtures.ts';
+import { exceptionFor, has, rule, viewFrom, where } from './fixtures.ts';
 
 const on = (name, fields, expression) => policy(name, expression, where(fields));
 const WARNING = on('warns', { actions: ['Warn'] }, 'has(object.data)');
@@ -92,7 +92,7 @@ it.each([
   ['that is never reinvoked', [again('a', { ...READS_OBJECT, reinvocationPolicy: 'Never' })], [false]],
   [
     'that must follow a reinvoked one',
-    [again('a', READS_OBJECT), again('b', { failurePolicy: 'Ignore' })],
+    [again('a', READS_OBJECT), again('b', { namespaces: [has('env')], rules: [rule('configmaps namespaces')] })],
     [true, true],
   ],
   ['that must follow another one', [again('a', { reinvocationPolicy: 'Never' }), again('b')], [false, false]],

@@ -5,6 +5,8 @@ import { compile, policy } from '../../support/fixtures/manifests.ts';
 import { entry, times, where } from './fixtures.ts';
 
 const LIMITS = { caBundleLength: 0, callsService: false, kubernetes: undefined, excluded: [] };
+/** With it, the address and the spare room of a webhook take 4 kB. */
+const WITH_CERTIFICATE = { ...LIMITS, caBundleLength: 2_800 };
 const ofSize = (bytes, more) =>
   entry({ webhook: { matchConditions: [{ name: 'a', expression: 'x'.repeat(bytes) }] }, ...more });
 
@@ -22,7 +24,7 @@ it.each([
   ['two entries of half that', [ofSize(53_000), ofSize(53_000)], {}, false],
   ['one that is installed twice', [ofSize(53_000, { carried: ['a'] })], {}, false],
   ['one with a long carried check', [ofSize(0, { carried: ['x'.repeat(53_000)] })], {}, false],
-  ['eight entries, whatever the certificate', times(8, () => entry()), { caBundleLength: 20_000 }, true],
+  ['eight entries with a long certificate', times(8, () => entry()), { caBundleLength: 13_000 }, false],
   ['nine with a long certificate', times(9, () => entry()), { caBundleLength: 12_000 }, false],
   ['nine with a shorter one', times(9, () => entry()), { caBundleLength: 11_000 }, true],
   ['the same with long names', times(9, () => entry({ name: 'x'.repeat(1_000) })), { caBundleLength: 11_000 }, false],
@@ -30,7 +32,7 @@ it.each([
   ['one of 201', [entry(), entry({ name: 'x'.repeat(201) })], { callsService: true }, false],
   ['the same in a URL', [entry({ name: 'x'.repeat(201) })], {}, true],
 ])('whether there is room for filters beside %s', (_, entries, limits, expected) => {
-  expect(leavesRoomForFilters(entries, { ...LIMITS, ...limits })).toBe(expected);
+  expect(leavesRoomForFilters(entries, { ...WITH_CERTIFICATE, ...limits })).toBe(expected);
 });
 
 it.each([
@@ -75,7 +77,7 @@ describe('the filters of one configuration', () => {
   /** Returns for each entry the bindings that keep their filter. */
   function fitted(entries, more = {}) {
     const wanted = entries.map((sizes, position) => wantedFor(sizes, position, more));
-    const filters = fittedFilters(wanted, LIMITS);
+    const filters = fittedFilters(wanted, WITH_CERTIFICATE);
     const bytes = [...filters.values()].reduce((sum, filter) => sum + filter.bytes, 0);
     expect(bytes * 2 ** (more.carried?.length ?? 0)).toBeLessThanOrEqual(250_000);
 

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
+import { withNamespacedScopes } from '#compiler/webhook/routing-entry.ts';
 import { mayMatchClusterScoped, mayMatchNamespaces, mayPassEverySelector } from '#compiler/webhook/scopes.ts';
-import { rule } from './fixtures.ts';
+import { entry, rule } from './fixtures.ts';
 
 it.each([
   { name: 'Pods', given: rule('pods pods/exec'), may: [] },
@@ -25,4 +26,18 @@ it.each([
     ...(mayPassEverySelector(given) ? ['pass every selector'] : []),
     ...(mayMatchNamespaces(given) ? ['be a Namespace'] : []),
   ]).toEqual(may);
+});
+
+it.each([
+  ['Pods', rule('pods pods/exec'), 'Namespaced'],
+  ['workloads', rule('deployments jobs', { apiGroups: ['apps', 'batch'] }), 'Namespaced'],
+  ['Pods and Namespaces', rule('pods namespaces'), '*'],
+  ['a wildcard', rule('*'), '*'],
+  ['Pods of any group', rule('pods', { apiGroups: ['*'] }), '*'],
+  ['a custom kind', rule('services', { apiGroups: ['serving.knative.dev'] }), '*'],
+  ['a rule that matches nothing', rule('pods', { scope: 'Cluster' }), 'Cluster'],
+])('the scope that a webhook gets for %s', (_, given, scope) => {
+  const { webhook, parts } = withNamespacedScopes(entry({ webhook: { rules: [given] }, parts: [{ rules: [given] }] }));
+
+  expect([webhook.rules, parts[0].rules]).toEqual([[{ ...given, scope }], [{ ...given, scope }]]);
 });

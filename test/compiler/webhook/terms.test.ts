@@ -116,7 +116,10 @@ it.each([
 it('a wildcard spares the traffic of the system, in any version', () => {
   const [{ conditions }] = termsOf({ rules: [rule('*', { apiGroups: ['*'], apiVersions: ['*'], ...ALL })] });
 
-  expect(conditions).toEqual([{ name: 'not-system-traffic', expression: expect.stringContaining("'leases'") }]);
+  expect(conditions).toEqual([
+    { name: 'not-system-traffic', expression: expect.stringContaining("'leases'") },
+    { name: 'not-a-joining-node', expression: expect.stringContaining("'csinodes'") },
+  ]);
   expect(conditions[0].expression).not.toContain('version');
 });
 

@@ -120,6 +120,9 @@ it.each([
     true,
     /give Namespaces a mutation/,
   ],
+  ['both failure policies', [timed(17, { name: 'fail' }), timed(17, { name: 'ignore' })], true, /same `failurePolicy`/],
+  ['other entries', [timed(17, { name: 'never' }), timed(17, { name: 'ifneeded' })], true, /same `reinvocationPolicy`/],
+  ['one reinvoked entry', [timed(17, { webhook: AGAIN.spec })], true, /`reinvocationPolicy: Never`/],
 ])('the remedy for %s', (_, entries, mutateFirst, pattern) => {
   expect(timeoutWarnings({ entries, mutateFirst })[0].help).toMatch(pattern);
 });

@@ -1,5 +1,5 @@
 /** Finds mutating webhooks that one request can meet, and whose timeouts add up to more than the API server waits. */
-import { heaviestChains, REQUEST_SECONDS } from '#compiler/webhook';
+import { heaviestChains, OWN_NAMESPACE_PREFIX, REQUEST_SECONDS } from '#compiler/webhook';
 import { order } from '#engine/values';
 import { parseCaller, type Rule, requirementsOf } from '#engine/webhook';
 import type { WrittenEntry, WrittenWebhook } from './validation.ts';
@@ -15,7 +15,12 @@ export interface Overrun {
 
 /** Each webhook stands once, with the largest sum. */
 export function addedTimeouts(mutating: readonly WrittenEntry[]): readonly Overrun[] {
+  // postern's copy of a webhook for its own namespace gets a request only in place of the original.
+  const isCopy = (entry: WrittenEntry): boolean =>
+    posternEntryOf(entry) !== undefined && entry.webhook.name?.startsWith(OWN_NAMESPACE_PREFIX) === true;
+
   const calls = mutating
+    .filter((entry) => !isCopy(entry))
     .toSorted((a, b) => order(a.document.name, b.document.name))
     .map((entry, index) => ({
       entry,

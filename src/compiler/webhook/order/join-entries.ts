@@ -26,6 +26,9 @@ export interface JoinOptions {
  * that it would have matched for the separate entries.
  */
 export function joinEntries(plans: readonly EntryPlan[], options: JoinOptions): readonly EntryPlan[] {
+  // No name selects all `Fail` mutations together with only the `IfNeeded` ones among those with `Ignore`.
+  if (plans.some(({ isMixed }) => isMixed) && !plans.every(({ isMixed }) => isMixed)) return plans;
+
   return groupsOf(plans, ({ failurePolicy }) => failurePolicy).flatMap((sameMode) =>
     sameMode.length > 1 ? joinPlans(sameMode, options) : sameMode,
   );
@@ -37,7 +40,7 @@ export function joinEntries(plans: readonly EntryPlan[], options: JoinOptions): 
  * policies.
  */
 function joinPlans(plans: readonly [EntryPlan, ...EntryPlan[]], options: JoinOptions): readonly EntryPlan[] {
-  const [{ failurePolicy, scope }] = plans;
+  const [{ failurePolicy, scope, isMixed }] = plans;
   // The new names have the failure policy only if the old ones did, that is, if it tells entries apart.
   const failureScope = scope.failurePolicy && { failurePolicy };
   const bound = plans.flatMap((plan) => plan.bound);
@@ -66,7 +69,8 @@ function joinPlans(plans: readonly [EntryPlan, ...EntryPlan[]], options: JoinOpt
     return { scope: separateScope, failurePolicy, reinvocationPolicy, checks, bound: members };
   });
 
-  return [joined, ...separatePlans].filter((plan) => plan.bound.length > 0);
+  const used = [joined, ...separatePlans].filter((plan) => plan.bound.length > 0);
+  return used.map((plan) => ({ ...plan, ...(isMixed && { isMixed }) }));
 }
 
 /**

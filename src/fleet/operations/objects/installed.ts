@@ -10,8 +10,8 @@ import { isParamWatch } from '#compiler/native';
 import {
   firstName,
   lateName,
-  NO_AKS_EXEMPTIONS,
   PROBE_WEBHOOK,
+  providerLabels,
   type ServiceReference,
   type Webhook,
   type WebhookConfiguration,
@@ -181,7 +181,7 @@ export function withEntries(configuration: WebhookConfiguration, changes: Partia
   );
   if (webhooks.length === 0) return configurationAsJson(configuration);
 
-  const metadata = { name: configuration.metadata.name, labels: NO_AKS_EXEMPTIONS };
+  const metadata = { name: configuration.metadata.name, labels: providerLabels(webhooks[0]?.clientConfig) };
   return configurationAsJson({ ...configuration, metadata, webhooks });
 }
 

@@ -1,6 +1,6 @@
 /**
- * GKE Autopilot adds exclusions of its own namespaces to the objects that it stores. This file removes them before a
- * comparison, because asking the cluster what it would add needs the right to write.
+ * GKE Autopilot and AKS Automatic add exclusions of their own namespaces to the objects that they store. This file
+ * removes them before a comparison, because asking the cluster what it would add needs the right to write.
  */
 import { PROVIDER_FACTS, type Provider } from '#compiler/webhook';
 import { NAMESPACE_NAME } from '#engine/kubernetes';

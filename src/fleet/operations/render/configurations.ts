@@ -3,9 +3,9 @@
 import {
   type CommentedDocument,
   configurationsOf,
-  NO_AKS_EXEMPTIONS,
   type ProbeKind,
   probeWebhook,
+  providerLabels,
   type Routing,
   type Webhook,
   type WebhookAddress,
@@ -96,7 +96,7 @@ export function preflightConfiguration(address: WebhookAddress, { timeoutSeconds
   return {
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',
-    metadata: { name: PREFLIGHT, labels: NO_AKS_EXEMPTIONS },
+    metadata: { name: PREFLIGHT, labels: providerLabels(address) },
     webhooks: [probeEntry('preflight', address, timeoutSeconds)],
   };
 }
