@@ -19,6 +19,15 @@ export function isUntrustedCertificate(error: unknown): boolean {
   return error instanceof Error && TRUST_CODES.includes((error as NodeJS.ErrnoException).code);
 }
 
+/**
+ * Explains the text of an answer that Cloudflare gave in place of the Worker, with the fix. It is `undefined` for any
+ * other text. Cloudflare sends the code as plain text, or in a page.
+ */
+export function explainPlatformError(text: string): string | undefined {
+  if (!/\b(error(?: code)?:?\s*|cf-error-code">|"error_code":\s*)1103\b/i.test(text)) return undefined;
+  return "Cloudflare's error 1103, which stops all Workers of an account that has reached its spending limit. Check Billing > Spend Management in Cloudflare's dashboard, and raise or remove the limit";
+}
+
 /** Returns the message of a failed call to the function, with the fix if its certificate is not trusted. */
 export function describeCallFailure(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);

@@ -14,7 +14,7 @@ import { PROBE_REGISTRIES, type ProbeReport, parseProbeReport, parseRegistryRepo
 import type { RegistryReport } from '#runtime/images';
 import type { Fleet } from '../fleet.ts';
 import { poll } from '../retry.ts';
-import { describeCallFailure } from './call-failure.ts';
+import { describeCallFailure, explainPlatformError } from './call-failure.ts';
 
 /**
  * Why a probe gave no report. A sender's report keeps only `reason`, so a probe that was read from one has no other
@@ -134,7 +134,7 @@ export async function probeFunction(
       return { kind: 'unknown', code: 'needs-certificate', reason: 'the function requires a client certificate' };
     if (status !== 200)
       return failed(
-        `answers ${status}: ${stringAt(body, 'message') || text.slice(0, 200)}`,
+        `answers ${status}: ${explainPlatformError(text) ?? (stringAt(body, 'message') || text.slice(0, 200))}`,
         status >= 500 ? { code: 'server-error' } : {},
       );
 

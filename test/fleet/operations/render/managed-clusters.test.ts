@@ -54,7 +54,10 @@ describe('AKS', () => {
     world.project.clusters.prod = { provider: 'aks' };
     await sync();
     await suspendCluster(prod.client, 'prod', world.sleep);
-    expect(prod.objects.get(VALIDATING).metadata.labels).toEqual({ 'admissions.enforcer/disabled': 'true' });
+    expect(prod.objects.get(VALIDATING).metadata.labels).toEqual({
+      'admissions.enforcer/disabled': 'true',
+      'remediation.webhook.shoot.gardener.cloud/exclude': 'true',
+    });
   });
 
   it('webhooks with its exemptions are failing until a sync', async () => {
@@ -130,7 +133,7 @@ describe('AKS Automatic', () => {
   });
 });
 
-describe('GKE Autopilot', () => {
+describe('GKE Autopilot and AKS Automatic', () => {
   const NAME = 'kubernetes.io/metadata.name';
   const adding =
     (key, ...values) =>
@@ -146,6 +149,8 @@ describe('GKE Autopilot', () => {
     ['its namespaces among ours', 'gke', MUTATING, (match) => exclusions(match).push('gke-managed-cim'), true],
     ['its namespaces in a validating webhook', 'gke', VALIDATING, OWN, false],
     ['its namespaces at another provider', 'eks', MUTATING, OWN, false],
+    ['those of AKS', 'aks', MUTATING, adding(NAME, 'kube-system', 'aks-istio-system', 'app-routing-system'), true],
+    ['those of GKE on AKS', 'aks', MUTATING, OWN, false],
     ['a namespace of a user', 'gke', MUTATING, adding(NAME, 'gke-managed-cim', 'shop'), false],
     ['a label', 'gke', NATIVE_COPY, adding('team', 'gke-managed-cim'), false],
     ['the loss of one of our namespaces', 'gke', MUTATING, (match) => exclusions(match).pop(), false],
@@ -157,6 +162,19 @@ describe('GKE Autopilot', () => {
     expect((await sync({ isDryRun: true })).actions).toEqual(isIntact ? [] : [`apply ${key}`]);
   });
 });
+
+it.each(['error code: 1103', '<title>Error 1103</title>'])(
+  'doctor explains the answer %s of Cloudflare',
+  async (text) => {
+    // Without TLS, the checks open no connection.
+    world.project.url = 'http://127.0.0.1';
+    await sync();
+
+    const diagnosis = await diagnose(world.fleet({ call: async () => ({ status: 403, text, date: '' }) }));
+
+    expect(JSON.stringify(diagnosis)).toMatch(/answers 403: Cloudflare's error 1103.*spending limit/);
+  },
+);
 
 describe('doctor, for webhooks without a probe', () => {
   it.each([
