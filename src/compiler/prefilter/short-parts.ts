@@ -5,11 +5,13 @@
  * This relies on CEL's `&&` and `||`: one operand can decide them whatever the others give, even errors.
  */
 import type { PolicyTrees } from './policy-trees.ts';
-import { junctionOf } from './tree/logic.ts';
+import { AND, junctionOf, OR } from './tree/logic.ts';
 import { isCall, mapArgs, type Node, nodesOf, readsAny, unknown } from './tree/node.ts';
 
 /** In characters, with the variables that a part reads. It holds a list of about twenty service accounts. */
 const LONGEST_PART = 1_200;
+/** For a part that reads an object. The guards for its fields can make it twenty times as long. */
+const LONGEST_PART_FOR_OBJECTS = 300;
 /** For all parts of one policy. */
 const MOST_TEXT = 3_000;
 
@@ -23,25 +25,27 @@ export function shortParts(trees: PolicyTrees): PolicyTrees {
   const { variables, conditions, validations, annotations, needsPatch } = trees;
   let textLeft = MOST_TEXT;
 
-  const cut = (tree: Node, mayReadObjects: boolean): Node => {
+  // One operand of the junction `deciding` is enough to exempt a request. Below any other, short parts are of no use.
+  const cut = (tree: Node, deciding: typeof AND | typeof OR, mayReadObjects: boolean): Node => {
     const parts = withVariables(tree, variables);
     const length = parts.reduce((sum, { text }) => sum + text.length, 0);
-    const isSimple = (part: Node): boolean =>
-      part.height <= 1 && (mayReadObjects || !readsAny(part, 'object', 'oldObject'));
+    const readsObjects = parts.some((part) => readsAny(part, 'object', 'oldObject'));
+    const longest = Math.min(readsObjects ? LONGEST_PART_FOR_OBJECTS : LONGEST_PART, textLeft);
 
-    if (length <= Math.min(LONGEST_PART, textLeft) && parts.every(isSimple)) {
+    if (length <= longest && parts.every(({ height }) => height <= 1) && (mayReadObjects || !readsObjects)) {
       textLeft -= length;
       return tree;
     }
-    return junctionOf(tree) || isCall(tree, '!_') ? mapArgs(tree, (part) => cut(part, mayReadObjects)) : LEFT_OUT;
+    if (isCall(tree, '!_')) return mapArgs(tree, (part) => cut(part, deciding === AND ? OR : AND, mayReadObjects));
+    return junctionOf(tree) === deciding ? mapArgs(tree, (part) => cut(part, deciding, mayReadObjects)) : LEFT_OUT;
   };
 
   return {
     variables,
-    conditions: conditions.map((tree) => cut(tree, true)),
-    validations: validations.map((tree) => cut(tree, false)),
+    conditions: conditions.map((tree) => cut(tree, AND, true)),
+    validations: validations.map((tree) => cut(tree, OR, false)),
     annotations: annotations.map(() => LEFT_OUT),
-    needsPatch: needsPatch && cut(needsPatch, false),
+    needsPatch: needsPatch && cut(needsPatch, AND, false),
   };
 }
 

@@ -1,10 +1,12 @@
 /** A policy whose filter is too large goes on exempting what its short conditions exempt. */
 import { describe, expect, it } from 'vitest';
+import { times } from '../webhook/fixtures.ts';
 import { create, podOf } from './growing.ts';
 import { compile, judgeOf, policy } from './judge.ts';
 
 /** It is too long for a webhook's condition, and true for the Pod. */
 const LARGE = `(object.metadata.name != '${'x'.repeat(99_200)}')`;
+const SHORT = `object.metadata.name == '${'x'.repeat(220)}'`;
 const IS_NODE = "request.userInfo.username.startsWith('system:node:')";
 const conditions = (...texts) => ({
   matchConditions: texts.map((expression, index) => ({ name: `c${index}`, expression })),
@@ -17,6 +19,11 @@ describe.each([
   [
     'a match condition with a loop',
     policy('p', `!${LARGE}`, conditions("!request.userInfo.groups.exists(g, g.startsWith('system:'))")),
+  ],
+  ['a negated match condition', policy('p', 'false', conditions(`!(${IS_NODE} || !${LARGE})`))],
+  [
+    'a match condition after many short parts that decide nothing',
+    policy('p', 'false', conditions(...times(6, () => `${SHORT} || ${SHORT} || ${LARGE}`), `!${IS_NODE}`)),
   ],
   ['a part of a validation', policy('p', `${IS_NODE} || !${LARGE}`)],
   [
