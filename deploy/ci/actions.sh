@@ -25,8 +25,8 @@ publish() {
   with_options "$SYNC_OPTIONS republish allow-failing $1" sync -o markdown "$allow" "${@:2}"
 }
 
-# A move of the channel changes no webhook, and an outage is judged by the webhooks.
-update_clusters() { with_options "$SYNC_OPTIONS" sync -o markdown --no-publish "$@"; }
+# Updates the clusters that wait for a sync, such as exported ones after a rollback. It leaves suspended ones alone.
+finish() { with_options 'allow-stale deployed' sync -o markdown --refresh; }
 
 # These actions run beside a sync, so they must leave the manifests alone.
 is_for_one_policy() { [[ $ACTION == suspend-policy || $ACTION == resume-policy ]]; }
@@ -51,11 +51,11 @@ run_action() {
     shadow) publish '' --shadow ;;
     promote)
       with_options 'allow-any-loss allow-failing allow-stale deployed' promote -- "${names[@]:-stable}"
-      update_clusters
+      finish
       ;;
     rollback)
       with_options deployed rollback ${revision:+--to="$revision"} -- "${names[@]}"
-      update_clusters
+      finish
       ;;
     suspend-policy) suspend_target --policy="$(input policy)" --for="${duration:-2h}" ;;
     resume-policy) suspend_target --policy="$(input policy)" --resume ;;
@@ -65,10 +65,10 @@ run_action() {
       [[ -z $OUT ]] || rm -f "$OUT"/*/WAITING
       suspend_target
       ;;
-    rotate) update_clusters --rotate ${target:+--selector="$target"} ;;
+    rotate) with_options "$SYNC_OPTIONS" sync -o markdown --no-publish --rotate ${target:+--selector="$target"} ;;
     resign) with_options deployed keys resign ;;
     disconnect) postern disconnect --force -- "${names[@]}" ;;
-    finish) with_options 'allow-stale deployed' sync -o markdown --refresh ;;
+    finish) finish ;;
     *) fail 2 "There is no action \"$ACTION\". See docs/guides/ci.md#run-it-by-hand of postern." ;;
   esac
 }

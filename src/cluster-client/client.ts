@@ -4,7 +4,8 @@ import { type JsonObject, stringAt } from '#engine/values';
 import type { ClusterInfo } from './cluster-info.ts';
 
 export interface ClusterClient extends ClusterLister {
-  info(): Promise<ClusterInfo>;
+  /** `timeoutMs` is how long to wait for the API server. By default it is a minute. */
+  info(timeoutMs?: number): Promise<ClusterInfo>;
   /** Lists objects. In a Pod, `onPage` gets what is kept of each page, and throws if the listing grows too large. */
   list(query: Query, onPage?: (objects: readonly JsonObject[]) => void): Promise<readonly JsonObject[]>;
   /** The same objects a page at a time and with all their fields, so that a caller need not hold them all. */

@@ -2,6 +2,8 @@
 export interface ClientIo {
   /** kubectl gets these variables, without postern's secrets. */
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** How long one call of kubectl may take, if not as long as usual. */
+  readonly timeoutMs?: number | undefined;
   /** Writes a warning. */
   err(text: string): void;
   /** Shows the progress of long work. */

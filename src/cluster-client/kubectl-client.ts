@@ -31,7 +31,7 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
   };
   return {
     get,
-    info: () => clusterInfo(io, context),
+    info: (timeoutMs) => clusterInfo({ ...io, timeoutMs }, context),
     list: (query) => list(io, context, query),
     pages: (query) => pages(io, context, query),
     resources: () => whileStarted(read, () => discover(io, context)),

@@ -39,7 +39,7 @@ export function runKubectl(
   input: string,
 ): Promise<KubectlResult> {
   return new Promise((resolve) => {
-    const options = { env: toolEnvironment(io.env), maxBuffer: MAX_OUTPUT_BYTES, timeout: TIMEOUT_MS };
+    const options = { env: toolEnvironment(io.env), maxBuffer: MAX_OUTPUT_BYTES, timeout: io.timeoutMs ?? TIMEOUT_MS };
     const child = execFile('kubectl', inContext(context, args), options, (error, stdout, printed) => {
       const stderr = withoutTokens(printed);
       if (!error) return resolve({ stdout, stderr });

@@ -12,7 +12,7 @@ import { type EncodedBundle, encodeBundle } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
 import type { Arguments } from './arguments.ts';
 import { EXCLUDE_FLAG } from './exclude-flag.ts';
-import { clusterLines } from './fleet/run-move.ts';
+import { clusterLines } from './fleet/remaining-steps.ts';
 import { KUBERNETES_FLAG } from './kubernetes-version.ts';
 import { PROJECT_FLAG, policyPaths } from './project-flag.ts';
 import { defineVerb, type Verb } from './verb.ts';

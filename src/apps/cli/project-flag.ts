@@ -26,13 +26,17 @@ export async function readUsableProject(
   args: Arguments<'project'>,
   io: Io,
   needs: readonly string[],
-): Promise<{ readonly project: Project; readonly skipped: readonly string[] }> {
-  const warn = (message: string): void => io.err(`warning: skipped ${oneLine(message)}\n`);
+): Promise<{ readonly project: Project; readonly skipped: readonly string[]; readonly hasErrors: boolean }> {
+  let hasErrors = false;
+  const warn = (message: string): void => {
+    hasErrors = true;
+    io.err(`warning: skipped ${oneLine(message)}\n`);
+  };
   const project = await loadProject(args.text('project'), { needs, warn });
   project.broken?.forEach(warn);
 
   const skipped = [...(project.broken?.keys() ?? [])].filter((name) => !Object.hasOwn(project.clusters, name));
-  return { project, skipped };
+  return { project, skipped, hasErrors };
 }
 
 /** The paths that a verb was given, or else the policies of the project. Throws `InputError`. */

@@ -45,6 +45,8 @@ export interface Fleet {
   readonly signer: Signer | undefined;
   /** Why the key's service does not sign for this machine. Only a write fails for that. */
   readonly signerFault?: Error | undefined;
+  /** A key in PEM signs in place of the project's key service, as during an outage of that. */
+  readonly isOfflineKey?: boolean;
   /** The bearer token for the function's `/status`. Empty on a machine without it. */
   readonly statusToken: string;
   /** The user asserts that the deployed function has this version. Used only where the function cannot be asked. */
@@ -148,7 +150,7 @@ export async function openFleet(
   { isDeployed = false, anyKey = false, store: given }: FleetOptions = {},
 ): Promise<Fleet> {
   const store = given ?? (await openProjectStore(project, io, anyKey));
-  const { signer, signerFault } = await openSigner(project, io, anyKey);
+  const signing = await openSigner(project, io, anyKey);
   const trust = once(() => trustOf(project));
   const toolIo = once((): Io => ({ ...io, env: toolEnvironment(io.env, project.store) }));
   const contexts = once(() => contextNames(toolIo()));
@@ -157,8 +159,7 @@ export async function openFleet(
     project,
     store,
     archive: createArchive(store),
-    signer,
-    signerFault,
+    ...signing,
     statusToken: await readStatusToken(project, io),
     isDeployed,
     cluster: (context) => kubectlClient(toolIo(), context),
@@ -168,7 +169,7 @@ export async function openFleet(
         callFunction(url, { timeoutMs: CALL_TIMEOUT_MS, ...options, ...(await trust()) }),
       ),
     certificate: async () => (await trust()).certificate,
-    hasPresentSignature: (key) => hasPresentSignature(project, io, signer, key),
+    hasPresentSignature: (key) => hasPresentSignature(project, io, signing.signer, key),
     origin: once(() => readCheckoutOrigin(project, io)),
     checkout: () => checkoutOf(project, io),
     testedObjects: once(() => readTestFiles(project.policies, io)),
@@ -187,7 +188,11 @@ export async function openFleet(
 }
 
 /** Finds the signer. If its service fails, the command goes on like one without the key. Throws `InputError`. */
-async function openSigner(project: Project, io: Io, anyKey: boolean): Promise<Pick<Fleet, 'signer' | 'signerFault'>> {
+async function openSigner(
+  project: Project,
+  io: Io,
+  anyKey: boolean,
+): Promise<Pick<Fleet, 'signer' | 'signerFault' | 'isOfflineKey'>> {
   const remote = remoteKeyOf(project.signingKey, io.env);
   // An unsigned folder needs no key, unless postern.yaml names one in a service.
   if (project.publicKeys.length === 0 && !isKeyAddress(project.signingKey)) return { signer: undefined };
@@ -200,7 +205,7 @@ async function openSigner(project: Project, io: Io, anyKey: boolean): Promise<Pi
     );
 
   try {
-    return { signer: await findSigner(project, io, anyKey) };
+    return { signer: await findSigner(project, io, anyKey), isOfflineKey: replaced !== undefined && !remote };
   } catch (error) {
     if (!remote || !(error instanceof InputError || error instanceof StoreError)) throw error;
     return { signer: undefined, signerFault: error };

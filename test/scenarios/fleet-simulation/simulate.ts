@@ -6,7 +6,15 @@
 import { deepStrictEqual as equal, ok } from 'node:assert';
 import { InputError } from '#engine/diagnostics';
 import { parseSelectorText } from '#engine/kubernetes';
-import { fleetStatus, makeMove, sendFacts, suspendCluster, syncFleet } from '#fleet/operations';
+import {
+  finishMove,
+  fleetStatus,
+  listDirectClusters,
+  makeMove,
+  sendFacts,
+  suspendCluster,
+  syncFleet,
+} from '#fleet/operations';
 import { StoreError } from '#runtime/bundle';
 import { sendProbe } from '#sender';
 import { random as seeded } from '../../support/random.ts';
@@ -55,6 +63,14 @@ export async function simulate({ steps, seed, expected = [], broken = {} }) {
   return counts;
 }
 
+/** As the commands do it: a promotion and a rollback go on to the clusters. `updated` has those that they have proved. */
+async function move(fleet, intent) {
+  const plan = await makeMove(fleet, intent);
+  const direct = intent.kind === 'publish' ? [] : await listDirectClusters(fleet, intent.channel).catch(() => []);
+  const { results } = await finishMove(fleet, plan, direct, false);
+  return { ...plan, updated: results.filter(({ enforcing }) => enforcing).map(({ name }) => name) };
+}
+
 async function run(seed, broken, count, trace) {
   const random = seeded(seed);
   // By the seed, so that a short run has such a fleet too.
@@ -100,9 +116,7 @@ async function run(seed, broken, count, trace) {
     const failureOf = ({ withheld, clusters = [] }) => withheld ?? clusters.map(obstacleOf).find(Boolean);
     const run = () => {
       if (flags.kind === 'sync') return syncFleet(fleet, { compiled, bundle, out, ...flags });
-      return flags.kind === 'roll-up'
-        ? records.rollUp(fleet)
-        : makeMove(fleet, { channel: 'stable', bundle, ...flags });
+      return flags.kind === 'roll-up' ? records.rollUp(fleet) : move(fleet, { channel: 'stable', bundle, ...flags });
     };
     run().then(
       (result) => end(failureOf(result) ?? 'ok', result),
@@ -216,6 +230,8 @@ async function run(seed, broken, count, trace) {
         await judge.enforces('sync exits 0', name, view, settings);
         if (settings.prefilter) await checkOutage(site, name, view, settings, count);
       }
+      if (result.updated?.includes(name) && actor === state.lastHolder && !actor.isDisturbed)
+        await judge.enforces('a move updates a cluster', name, view, settings);
       const isPromised =
         kind !== 'sync' && !restored.has(name) && ![...result.pending, ...result.unconfirmed].includes(name);
       if (isPromised && judge.channelOf(name) === channel && actor.members.includes(name))

@@ -19,6 +19,7 @@ it('the rule holds, exit 0 and status are true, and a sync converges', { timeout
   const expected = [
     'sync exits 0',
     'rollback exits 0',
+    'a move updates a cluster',
     'status says enforcing',
     'status pending',
     'sender says enforcing',

@@ -11,7 +11,8 @@ export const promote: Verb = defineVerb({
   usage: '[flags] <from> <to> | <channel>',
   description: [
     'With two channels, the second one gets the bundle of the first one: the very bytes that were tried there. With one',
-    'channel, its candidate becomes the bundle of all its clusters.',
+    'channel, its candidate becomes the bundle of all its clusters. It then updates the webhooks and native policies of each cluster',
+    'that a direct sync has delivered and that this machine reaches, and prints the step that remains for the others.',
   ].join(' '),
   flags: {
     ...MOVE_FLAGS,
@@ -30,12 +31,13 @@ export const promote: Verb = defineVerb({
     if (from === undefined || to === undefined || more.length > 0)
       throw new InputError('give one or two channels: `postern promote stable` accepts the candidate of stable');
     const allowRemoval = args.given('allow-any-loss');
+    const fleet = await fleetOf(args, io);
     return runMove(
-      await fleetOf(args, io),
+      fleet,
       { kind: 'promote', from, channel: to, allowRemoval, allowFailing: args.given('allow-failing') },
       args,
       io,
-      args.given('allow-stale'),
+      { allowStale: args.given('allow-stale'), updatesClusters: fleet.project.broken === undefined },
     );
   },
 });

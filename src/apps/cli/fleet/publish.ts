@@ -64,7 +64,7 @@ export const publishVerb: Verb = defineVerb({
       { kind: 'publish', channel: name, bundle, isFromFile: given !== undefined, candidate, expires, ...overrides },
       args,
       io,
-      args.given('allow-stale'),
+      { allowStale: args.given('allow-stale') },
     );
   },
 });

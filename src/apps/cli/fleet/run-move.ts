@@ -1,21 +1,34 @@
-/** What `publish`, `promote` and `rollback` share: plan, apply, and say what it means for the clusters. */
+/** What `publish`, `promote` and `rollback` share: move the channel, update its clusters, and say what remains. */
 
-import { type ExitCode, type Io, printDiagnostics, shortDigest, someOf, wrap } from '#authoring/output';
+import { type ExitCode, type Io, printDiagnostics } from '#authoring/output';
+import { plural } from '#engine/values';
 import {
-  candidateText,
+  type DirectCluster,
+  type FinishedMove,
   type Fleet,
+  finishMove,
   type Intent,
+  listDirectClusters,
   type MovePlan,
   makeMove,
-  openDenials,
-  outdatedFilters,
 } from '#fleet/operations';
 import { StoreError } from '#runtime/bundle';
 import type { Arguments, Flag } from '../arguments.ts';
 import { FLEET_FLAGS } from '../fleet-flags.ts';
 import { warnOfRollback } from '../migrate/move-warnings.ts';
-
-const OLD_RULES = 'an outage still follows the rules from before this change, until';
+import { candidateLines, moveLines } from './move-lines.ts';
+import {
+  clusterLines,
+  findRemaining,
+  needsUpdate,
+  outageLines,
+  type Remaining,
+  unfinishedRollback,
+  withoutUpdated,
+} from './remaining-steps.ts';
+import { clustersAsJson, textRows } from './sync-report.ts';
+import { rowsOf } from './sync-rows.ts';
+import { listClusterWarnings } from './sync-warnings.ts';
 
 export const MOVE_FLAGS = {
   ...FLEET_FLAGS,
@@ -23,116 +36,92 @@ export const MOVE_FLAGS = {
   output: { short: 'o', value: 'format', choices: ['text', 'json'], help: 'format of the report' },
 } satisfies Readonly<Record<string, Flag>>;
 
+interface MoveOptions {
+  readonly allowStale?: boolean;
+  /** Whether the command goes on to the clusters that a direct sync has delivered. */
+  readonly updatesClusters?: boolean;
+}
+
+/** Runs a move. Once the channel has moved, the exit code is 0, whatever happens in the clusters. */
 export async function runMove(
   fleet: Fleet,
   intent: Intent,
   args: Arguments<'dry-run' | 'output'>,
   io: Io,
-  allowStale = false,
+  { allowStale = false, updatesClusters = false }: MoveOptions,
 ): Promise<ExitCode> {
   const isDryRun = args.given('dry-run');
+  const isJson = args.text('output') === 'json';
+  const say = (lines: readonly string[]): void => (isJson ? io.err : io.out)(lines.map((line) => `${line}\n`).join(''));
+
+  // Move the channel, and say so at once. Whoever is on call takes a rollback for done after its first line, so the
+  // clusters that this command will not update come first.
   const plan = await makeMove(fleet, intent, { isDryRun, allowStale, warn: (text) => io.err(`warning: ${text}\n`) });
   printDiagnostics(plan.diagnostics, io);
-  // The move has happened, so a store that fails now must not make the command fail.
-  const predicting = Promise.all([outdatedFilters(fleet, plan), openDenials(fleet, plan)]);
-  const [outdated, open] = await predicting.catch((error: unknown): [string[], string[]] => {
-    if (!(error instanceof StoreError)) throw error;
-    io.err(`cannot tell what an outage would do now; see \`postern status\`: ${error.message}\n`);
-    return [[], []];
-  });
-  const isDeclared = (name: string): boolean => Object.hasOwn(fleet.project.clusters, name);
-  const lines = [
-    ...unfinishedRollback(plan, isDryRun),
+  const direct = updatesClusters ? await findDirectClusters(fleet, intent) : [];
+  const isDirect = (name: string): boolean => direct.some((cluster) => cluster.name === name);
+  const pendingElsewhere = plan.pending.filter((name) => !isDirect(name));
+  say([
+    ...unfinishedRollback(plan, pendingElsewhere, isDryRun),
     ...candidateLines(plan, isDryRun),
     ...moveLines(plan, isDryRun),
-    ...clusterLines(plan),
-    ...group(`${OLD_RULES} ${plan.sync}`, outdated.filter(isDeclared)),
-    ...group(
-      `${OLD_RULES} you run \`postern connect <name>\` again, and apply its file`,
-      outdated.filter((name) => !isDeclared(name)),
-    ),
-    ...group('gains a Deny binding, but fails open, so an outage of the function admits its violators', open),
-    ...(isDryRun ? ['dry run: nothing was published'] : []),
-  ];
-  const isJson = args.text('output') === 'json';
-  (isJson ? io.err : io.out)(`${lines.join('\n')}\n`);
+  ]);
   if (intent.kind === 'rollback') await warnOfRollback(fleet, plan, io);
-  if (!isJson) return 0;
-  const { channel, content, changes, pending, unconfirmed, nativeCopiesDue } = plan;
-  const { digest, clusters: canary }: { readonly digest: string; readonly clusters?: readonly string[] } =
-    content.candidate ?? content;
-  const report = {
-    name: intent.channel,
-    digest,
-    changes,
-    canary,
-    pending,
-    unconfirmed,
-    backstopDue: nativeCopiesDue,
-    channel: isDryRun && !plan.isUnchanged ? null : channel,
-  };
-  io.out(`${JSON.stringify(report, null, 2)}\n`);
+
+  // Update the clusters.
+  const needed = await findRemaining(fleet, plan, io);
+  if (direct.length > 0) io.progress(`updating ${plural(direct.length, 'cluster')}`);
+  const finished = await finishMove(fleet, plan, direct, isDryRun);
+  const clusters = listReported(finished, needed);
+  say(textRows(rowsOf({ clusters, moves: [plan] }, isDryRun, 'not updated'), io));
+  for (const warning of listClusterWarnings(clusters, plan)) io.err(`warning: ${warning}\n`);
+
+  // Say what remains.
+  const updated = clusters.filter(({ failure, delivered }) => failure === undefined || delivered);
+  const remaining = withoutUpdated(
+    needed,
+    updated.map(({ name }) => name),
+  );
+  say([
+    ...unfinishedRollback(plan, remaining.pending.filter(isDirect), isDryRun),
+    ...clusterLines(plan, remaining),
+    ...outageLines(fleet, plan, remaining),
+    ...(isDryRun ? ['dry run: nothing was published'] : []),
+  ]);
+  if (isJson) io.out(`${JSON.stringify(moveAsJson(plan, remaining, clusters, isDryRun), null, 2)}\n`);
   return 0;
 }
 
-/** It comes first, because whoever is on call takes a rollback for done after its first line. */
-function unfinishedRollback({ restored, pending, sync, connectFixes }: MovePlan, isDryRun: boolean): readonly string[] {
-  if (!restored || pending.length === 0) return [];
-
-  const fix = pending.some((name) => !connectFixes.has(name)) ? `run ${sync}` : 'follow the steps below';
-  const state = isDryRun ? 'would stay pending' : 'is pending';
-  return [`the rollback ${state} in ${someOf(pending, 'clusters')}, and does not count there until you ${fix}`];
+/** If the store fails after the move, the command updates no cluster, and prints the remaining steps. */
+function findDirectClusters(fleet: Fleet, { channel }: Intent): Promise<readonly DirectCluster[]> {
+  return listDirectClusters(fleet, channel).catch((error: unknown) => {
+    if (!(error instanceof StoreError)) throw error;
+    return [];
+  });
 }
 
-/** What happens to the canary or shadow that the channel had. It comes first: a plain sync can end a trial that somebody else runs. */
-export function candidateLines(
-  { intent, found, channel, isUnchanged }: MovePlan,
+/** Lists the rows of the report. A cluster that was not read gets one only if it needs an update. */
+function listReported({ results, unread }: FinishedMove, needed: Remaining): FinishedMove['results'] {
+  const left = [...unread].filter(([name]) => needsUpdate(needed, name)).sort();
+  return [...results, ...left.map(([name, failure]) => ({ name, actions: [], diagnostics: [], failure }))];
+}
+
+function moveAsJson(
+  plan: MovePlan,
+  remaining: Remaining,
+  clusters: FinishedMove['results'],
   isDryRun: boolean,
-): readonly string[] {
-  const old = found?.channel.candidate;
-  if (!old || isUnchanged) return [];
-  const [what, is] = [`the candidate ${candidateText(old)}`, isDryRun ? 'would be' : 'is'];
-  const { digest, candidate } = channel;
-  if (old.digest === digest && digest !== found.channel.digest)
-    return [`${what} ${is} promoted: all clusters of ${intent.channel} enforce it`];
-  if (old.digest !== candidate?.digest) return [`the candidate ${shortDigest(old.digest)} ${is} dropped`];
-  return old.shadow && !candidate.shadow ? [`${what} ${is} enforced as a canary: ${candidateText(candidate)}`] : [];
-}
-
-/** What happens to the channel. */
-export function moveLines(
-  { intent, channel, isUnchanged, changesByPolicy: changes, restored }: MovePlan,
-  isDryRun: boolean,
-): readonly string[] {
-  const { channel: name } = intent;
-  const { revision, digest, candidate } = channel;
-  if (isUnchanged) return [`${name} has these policies since revision ${revision}; nothing to do`];
-  const is = isDryRun ? 'would be' : 'is';
-  const lines = changes.length === 0 ? [] : [`changes in ${name}:`, ...changes.map((line) => `  ${line}`)];
-  if (!restored)
-    return [
-      ...lines,
-      `${name} ${is} at revision ${revision}: ${candidate ? `the candidate ${candidateText(candidate)}` : shortDigest(digest)}`,
-    ];
-  const again = `${name} ${isDryRun ? 'would have' : 'has'} the bundle of revision ${restored.revision} again`;
-  return [...lines, `${again}: ${shortDigest(digest)}, from ${restored.createdAt}`, `this ${is} revision ${revision}`];
-}
-
-/** Names every cluster that does not follow within seconds. */
-export function clusterLines(plan: MovePlan): readonly string[] {
-  const { pending, unconfirmed, nativeCopiesDue, unreadable, sync, connectFixes } = plan;
-  return [
-    ...group(
-      `pending until ${sync} gives them new webhooks`,
-      pending.filter((name) => !connectFixes.has(name)),
-    ),
-    ...[...connectFixes].map(([name, fix]) => `${name} is pending for new webhooks: ${fix}`),
-    ...group('pending unless their last webhook file has been applied; `postern status` tells', unconfirmed),
-    ...group(`native policies stay as they are until ${sync}`, nativeCopiesDue),
-    ...[...unreadable].map(([name, why]) => `${name} keeps what it runs: ${why}`),
-  ];
-}
-
-function group(title: string, names: readonly string[]): readonly string[] {
-  return names.length === 0 ? [] : [`${title}:`, ...wrap(names.join(', ')).map((line) => `  ${line}`)];
+): object {
+  const { intent, channel, content, changes, isUnchanged } = plan;
+  return {
+    name: intent.channel,
+    digest: (content.candidate ?? content).digest,
+    changes,
+    canary: content.candidate?.clusters,
+    pending: remaining.pending,
+    unconfirmed: remaining.unconfirmed,
+    backstopDue: remaining.nativeCopiesDue,
+    channel: isDryRun && !isUnchanged ? null : channel,
+    ...(clusters.length > 0 && { clusters: clustersAsJson(clusters) }),
+  };
 }

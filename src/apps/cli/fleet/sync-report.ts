@@ -5,8 +5,8 @@ import { allNamesHint, type Io, markdownCell, oneLine, paint, plain, someOf, wra
 import { plural } from '#engine/values';
 import { describeEndings, END_SUSPENSION, type SyncResult } from '#fleet/operations';
 import { type Impact, impactMarkdown, impactText } from './impact-report.ts';
-import { candidateLines, moveLines } from './run-move.ts';
-import { describeClusterChanges, type Row, rowsOf } from './sync-rows.ts';
+import { candidateLines, moveLines } from './move-lines.ts';
+import { describeClusterChanges, type Row, rowsOf, type SyncedCluster } from './sync-rows.ts';
 import { listWarnings } from './sync-warnings.ts';
 
 /** The longest comment that GitHub takes for a pull request, in characters. */
@@ -19,7 +19,7 @@ const LEAST_ROOM = 10_000;
  * terminal it comes last, for the same reason.
  */
 export function syncReport(result: SyncResult, format: string, isDryRun: boolean, io: Io, impact?: Impact): string {
-  if (format === 'json') return `${JSON.stringify({ ...jsonOf(result, isDryRun), impact }, null, 2)}\n`;
+  if (format === 'json') return `${JSON.stringify({ ...syncAsJson(result, isDryRun), impact }, null, 2)}\n`;
   const plan = planText(result, format, isDryRun, io);
   if (!impact) return plan;
   if (format !== 'markdown') return `${plan}${impactText(impact)}`;
@@ -27,17 +27,8 @@ export function syncReport(result: SyncResult, format: string, isDryRun: boolean
 }
 
 function planText(result: SyncResult, format: string, isDryRun: boolean, io: Io): string {
-  const { moves, withheld, clusters, out = '', removed = [] } = result;
-  const failed = clusters.filter(({ failure }) => failure !== undefined).length;
-  const changed = clusters.filter(
-    (one) => describeClusterChanges(one).length > 0 && (!one.failure || one.delivered),
-  ).length;
-  const unproved = clusters.filter(({ delivered }) => delivered).length;
-  const ofProbe = unproved > 0 ? ` (${unproved} delivered without a probe)` : '';
-  const waiting = clusters.filter((one) => one.waiting !== undefined && one.failure === undefined).length;
-  const staged = waiting > 0 ? `, ${waiting} waiting for the next sync` : '';
-  const counts = `${plural(clusters.length, 'cluster')}: ${changed} ${isDryRun ? 'to change' : 'changed'}, ${failed} failed${ofProbe}${staged}`;
-  const sum = removed.length > 0 ? `${counts}, ${removed.length} ${isDryRun ? 'to remove' : 'removed'}` : counts;
+  const { moves, withheld, out = '', removed = [] } = result;
+  const sum = formatCounts(result, isDryRun);
   const head = [
     ...moves.flatMap((move) => candidateLines(move, isDryRun)),
     ...(isDryRun ? [`plan for ${[sum, ...highlightsOf(result)].join('; ')}`] : []),
@@ -80,9 +71,26 @@ function planText(result: SyncResult, format: string, isDryRun: boolean, io: Io)
   return `${[...lines, ...hint, lastLine].join('\n')}\n`;
 }
 
+/** Sums a sync up, as in "3 clusters: 1 changed, 1 failed (1 delivered without a probe)". */
+function formatCounts({ clusters, removed = [] }: SyncResult, isDryRun: boolean): string {
+  const count = (isCounted: (cluster: SyncedCluster) => boolean): number => clusters.filter(isCounted).length;
+  const changed = count((one) => describeClusterChanges(one).length > 0 && (!one.failure || one.delivered === true));
+  const failed = count(({ failure }) => failure !== undefined);
+  const deliveredWithoutProbe = count(({ delivered }) => delivered === true);
+  const waiting = count((one) => one.waiting !== undefined && one.failure === undefined);
+
+  const counts = [
+    `${changed} ${isDryRun ? 'to change' : 'changed'}`,
+    `${failed} failed${deliveredWithoutProbe > 0 ? ` (${deliveredWithoutProbe} delivered without a probe)` : ''}`,
+    ...(waiting > 0 ? [`${waiting} waiting for the next sync`] : []),
+    ...(removed.length > 0 ? [`${removed.length} ${isDryRun ? 'to remove' : 'removed'}`] : []),
+  ];
+  return `${plural(clusters.length, 'cluster')}: ${counts.join(', ')}`;
+}
+
 /** What a reviewer of a plan must not miss. */
 function highlightsOf({ clusters }: SyncResult): readonly string[] {
-  const highlight = (what: string, has: (one: SyncResult['clusters'][number]) => boolean): readonly string[] => {
+  const highlight = (what: string, has: (one: SyncedCluster) => boolean): readonly string[] => {
     const names = clusters.filter(has).map(({ name }) => name);
     return names.length > 0 ? [`${what} in ${someOf(names, 'clusters')}`] : [];
   };
@@ -98,7 +106,8 @@ function markdownRow({ title, names, state, lines }: Row): string {
   return `| ${who} | ${markdownCell(state?.text ?? 'in each')} | ${lines.map(markdownCell).join('<br>')} |`;
 }
 
-function textRows(rows: readonly Row[], io: Io): readonly string[] {
+/** Formats rows for a terminal. */
+export function textRows(rows: readonly Row[], io: Io): readonly string[] {
   const width = Math.max(...rows.map(({ title, state }) => (state ? title.length : 0)));
   return rows.flatMap(({ title, names, state, lines }) => [
     state ? `${title.padEnd(width)}  ${paint(io, state.colour, oneLine(state.text))}` : `in ${title}:`,
@@ -107,18 +116,42 @@ function textRows(rows: readonly Row[], io: Io): readonly string[] {
   ]);
 }
 
-function jsonOf({ moves, clusters, adopt: _, transitions: __, ...rest }: SyncResult, dryRun: boolean): object {
-  return {
-    dryRun,
-    channels: moves.map(({ intent, channel: { revision, digest, candidate }, changes, isUnchanged }) => ({
-      name: intent.channel,
-      moved: !isUnchanged,
-      revision,
-      digest,
-      candidate,
-      changes,
-    })),
-    clusters: clusters.map((one) => ({ ...one, diagnostics: one.diagnostics.map(plain) })),
-    ...rest,
-  };
+/** Lists the fields of `sync -o json` (docs/reference/interfaces.md), so that no inner one becomes public. */
+function syncAsJson(result: SyncResult, dryRun: boolean): object {
+  const { withheld, undeclared, exceptions, signedByOtherKey, warnings, out, removed } = result;
+  const channels = result.moves.map(({ intent, channel: { revision, digest, candidate }, changes, isUnchanged }) => ({
+    name: intent.channel,
+    moved: !isUnchanged,
+    revision,
+    digest,
+    candidate,
+    changes,
+  }));
+  const clusters = clustersAsJson(result.clusters);
+  return { dryRun, channels, clusters, withheld, undeclared, exceptions, signedByOtherKey, warnings, out, removed };
+}
+
+/** Lists the fields of each cluster in the JSON of `sync`, `promote` and `rollback`. */
+export function clustersAsJson(clusters: readonly SyncedCluster[]): readonly object[] {
+  return clusters.map((cluster) => {
+    const { name, actions, outage, waiting, enforcing, failure, delivered } = cluster;
+    const { gains, loses, updates, updatedDenials, denials, switches } = cluster;
+    const diagnostics = cluster.diagnostics.map(plain);
+    return {
+      name,
+      actions,
+      outage,
+      diagnostics,
+      waiting,
+      enforcing,
+      failure,
+      delivered,
+      gains,
+      loses,
+      updates,
+      updatedDenials,
+      denials,
+      switches,
+    };
+  });
 }

@@ -22,8 +22,15 @@ const MOST_ALIKE = 5;
 /** Up to so many names make a title. */
 const MOST_NAMED = 3;
 
-/** First the lines that clusters share, then the result of each cluster with its own lines. */
-export function rowsOf({ clusters, moves }: SyncResult, isDryRun: boolean): readonly Row[] {
+/**
+ * First the lines that clusters share, then the result of each cluster with its own lines. `failedText` is the state of
+ * a cluster that has not got its changes.
+ */
+export function rowsOf(
+  { clusters, moves }: Pick<SyncResult, 'clusters' | 'moves'>,
+  isDryRun: boolean,
+  failedText = 'failed',
+): readonly Row[] {
   const namedAbove = listNamedBindings(moves);
   const all = clusters.flatMap((one) =>
     linesOf(one, namedAbove).map((line) => ({ name: one.name, line: withoutName(line, one.name) })),
@@ -40,7 +47,7 @@ export function rowsOf({ clusters, moves }: SyncResult, isDryRun: boolean): read
   };
   const own = clusters.map((one) => ({
     ...heading([one.name]),
-    state: stateOf(one, isDryRun),
+    state: stateOf(one, isDryRun, one.delivered ? 'failed' : failedText),
     lines: linesOf(one, namedAbove).filter((line) => owners.get(withoutName(line, one.name))?.length === 1),
   }));
   const withoutLines = own.filter(({ lines }) => lines.length === 0);
@@ -143,9 +150,9 @@ function withoutName(line: string, name: string): string {
     .replace(`${sep}clusters${sep}${name}.yaml`, `${sep}clusters${sep}<cluster>.yaml`);
 }
 
-function stateOf(result: SyncedCluster, isDryRun: boolean): NonNullable<Row['state']> {
+function stateOf(result: SyncedCluster, isDryRun: boolean, failedText: string): NonNullable<Row['state']> {
   const { failure, enforcing, waiting } = result;
-  if (failure !== undefined) return { text: `failed: ${failure}`, colour: 'red' };
+  if (failure !== undefined) return { text: `${failedText}: ${failure}`, colour: 'red' };
   if (waiting !== undefined)
     return { text: `${isDryRun ? 'takes two syncs: the second' : 'the next sync'} ${waiting}`, colour: 'yellow' };
   if (enforcing !== undefined) return { text: `enforcing revision ${enforcing}`, colour: 'green' };

@@ -1,27 +1,43 @@
 /** The warnings of a sync, for people. */
 import { formatShortWarning, someOf } from '#authoring/output';
 import { groupBy, groupsOf } from '#engine/values';
-import { leavingFix, type SyncResult } from '#fleet/operations';
+import { leavingFix, type MovePlan, type SyncResult } from '#fleet/operations';
 
 /** A warning that many clusters or policies have stands once. */
 export function listWarnings(result: SyncResult): readonly string[] {
   const { clusters, undeclared, moves, warnings, out, adopt } = result;
-  const ofDeclared = clusters.flatMap(({ name, diagnostics }) =>
-    diagnostics.map((diagnostic) => ({ name, text: formatShortWarning(diagnostic) })),
-  );
   const ofUndeclared = undeclared.map((name) => {
     const state = moves.some(({ pending }) => pending.includes(name)) ? 'pending' : 'connected';
     const leave = out === undefined ? '`postern disconnect` removes it' : `or ${leavingFix(name)}`;
     return { name, text: `${state}, but not in postern.yaml; ${adopt} adds it, ${leave}` };
   });
-  const shared = [...groupBy([...ofDeclared, ...ofUndeclared], ({ text }) => text)].map(([text, some]) => {
+  return joinByPolicy(
+    [...warnings, ...otherKeyWarnings(result), ...joinByCluster([...listDiagnostics(clusters), ...ofUndeclared])],
+    new Set(moves.flatMap(({ policyNames }) => policyNames)),
+  );
+}
+
+/** The same for the clusters that a promotion or a rollback has updated. */
+export function listClusterWarnings(clusters: SyncResult['clusters'], { policyNames }: MovePlan): readonly string[] {
+  return joinByPolicy(joinByCluster(listDiagnostics(clusters)), new Set(policyNames));
+}
+
+interface ClusterWarning {
+  readonly name: string;
+  readonly text: string;
+}
+
+function listDiagnostics(clusters: SyncResult['clusters']): readonly ClusterWarning[] {
+  return clusters.flatMap(({ name, diagnostics }) =>
+    diagnostics.map((diagnostic) => ({ name, text: formatShortWarning(diagnostic) })),
+  );
+}
+
+function joinByCluster(warnings: readonly ClusterWarning[]): readonly string[] {
+  return [...groupBy(warnings, ({ text }) => text)].map(([text, some]) => {
     const names = some.map(({ name }) => name);
     return `${someOf(names, 'clusters')}: ${text}`;
   });
-  return joinByPolicy(
-    [...warnings, ...otherKeyWarnings(result), ...shared],
-    new Set(moves.flatMap(({ policyNames }) => policyNames)),
-  );
 }
 
 function otherKeyWarnings({ signedByOtherKey = [] }: SyncResult): readonly string[] {

@@ -34,15 +34,19 @@ export interface Changes {
  * plan/present.ts has not read counts as missing.
  */
 export function diffCluster(target: ClusterTarget, present: PresentState): Changes {
-  const { objects, natives, exported } = present;
+  const { objects, natives, exported, withheldBindings = [] } = present;
   const { provider, record } = target.connection;
   const compare = (wanted: readonly JsonObject[], owned: readonly ObjectReference[]): ObjectChanges =>
     objects ? objectChanges(objects, wanted, owned, provider) : NO_CHANGES;
+  const isWithheld = ({ kind, name }: ObjectReference): boolean =>
+    kind.endsWith('Binding') && withheldBindings.includes(name);
+  const copies = target.nativeCopies.objects.filter((object) => !isWithheld(referenceOf(object)));
+
   return {
     settings: settingChanges(target, present),
     rights: objects ? rightsChanges(target, { ...present, objects }) : NO_CHANGES,
     webhooks: compare(wantedWebhooks(target), ownedWebhooks(target)),
-    native: compare(target.nativeCopies.objects.map(marked), joinReferences(record.native, natives)),
+    native: compare(copies.map(marked), joinReferences(record.native, natives)),
     files: exported ? fileChanges(target, { ...present, exported }) : [],
   };
 }

@@ -28,6 +28,8 @@ export interface PresentState {
   readonly objects?: ExistingObjects | undefined;
   /** Native copies that were found by their mark. A backup or a lost store leaves some that the record lacks. */
   readonly natives?: readonly ObjectReference[];
+  /** Names of native bindings that the cluster lacks, and must not get although they are wanted. */
+  readonly withheldBindings?: readonly string[];
   /** Whether `objects` has Secrets too. False in a dry run, whose account may not read any. */
   readonly hasSecrets?: boolean;
   /** The files in the cluster's folder. Set only for an export. */

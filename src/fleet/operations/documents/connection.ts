@@ -266,6 +266,17 @@ export function lastDeliveryOf(project: Project, name: string, cluster: Cluster 
   return deliveryTo(out && (relative('.', resolve(project.folder, out)) || '.'));
 }
 
+/**
+ * Whether a sync has applied a cluster's newest webhooks itself, and the next one will too. Only such a sync records
+ * `native`. A newer routing that was written to a file is from `connect`.
+ */
+export function isSyncedDirectly(project: Project, name: string, cluster: Cluster): boolean {
+  const { native, out, applied } = connectionOf(name, cluster).record;
+  const newest = cluster.routings?.at(-1);
+  const hasNewerFile = newest?.exportedAt !== undefined && newest.routing !== applied;
+  return native !== undefined && out === undefined && project.out === undefined && !hasNewerFile;
+}
+
 /** Reads `<namespace>/<name>[:<port>]`. */
 export function serviceReference(text: string): ServiceReference {
   const [, namespace = '', name = '', port] = SERVICE.exec(text) ?? [];

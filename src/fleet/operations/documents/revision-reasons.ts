@@ -6,6 +6,7 @@
 
 export const PUBLISH_REASON = 'publish';
 export const CANDIDATE_REASON = 'publish a candidate';
+export const CANDIDATE_PROMOTION_REASON = 'promote the candidate';
 
 /** Words the reason of a revision that takes its bundle from another channel: `promote from staging 7`. */
 export function promotionReason(channel: string, revision: number): string {
@@ -16,4 +17,9 @@ export function promotionReason(channel: string, revision: number): string {
 export function promotionSource(reason: string): { readonly channel: string; readonly revision: number } | undefined {
   const [, channel, revision] = /^promote from (\S+) (\d+)$/.exec(reason) ?? [];
   return channel === undefined ? undefined : { channel, revision: Number(revision) };
+}
+
+/** Whether a revision with this reason came from `postern promote`. */
+export function isPromotion(reason: string): boolean {
+  return reason === CANDIDATE_PROMOTION_REASON || promotionSource(reason) !== undefined;
 }

@@ -15,7 +15,12 @@ import {
 } from '#runtime/bundle';
 import { existingChannel, previousRevision, revisionOf, revisionWithoutCandidate } from '../documents/channels.ts';
 import { declaredIn } from '../documents/connection.ts';
-import { CANDIDATE_REASON, PUBLISH_REASON, promotionReason } from '../documents/revision-reasons.ts';
+import {
+  CANDIDATE_PROMOTION_REASON,
+  CANDIDATE_REASON,
+  PUBLISH_REASON,
+  promotionReason,
+} from '../documents/revision-reasons.ts';
 import type { Fleet } from '../fleet.ts';
 import { without } from '../without.ts';
 import type { Way } from './guards.ts';
@@ -163,7 +168,7 @@ async function promotionTarget(
 
   if (!candidate) throw new InputError(`the channel \`${name}\` has no candidate`);
   const labels = labelsAfter(candidate, members);
-  return { found: source, content: { digest: candidate.digest, labels, reason: 'promote the candidate' } };
+  return { found: source, content: { digest: candidate.digest, labels, reason: CANDIDATE_PROMOTION_REASON } };
 }
 
 async function publicationTarget(

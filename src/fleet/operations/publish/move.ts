@@ -244,8 +244,12 @@ async function syncAfter(
   const isFromFile = !restored && (await bringsFile(store, intent, content.digest));
   // The note about this move's own bundle is not written yet.
   const bringsSources = intent.kind !== 'relabel' && projectChannel === content && !content.candidate;
+  // After a promotion or a rollback, the checkout can have any drafts.
   const mustKeep =
-    restored || isFromFile || (!bringsSources && (await syncWouldReplace({ project, store }, projectChannel)));
+    intent.kind === 'promote' ||
+    restored ||
+    isFromFile ||
+    (!bringsSources && (await syncWouldReplace({ project, store }, projectChannel)));
   const flags = [...(declaresClusters(project) ? [] : ['--adopt']), ...(mustKeep ? ['--no-publish'] : [])];
   return syncCommand(project, deliveryFor(project, clusters), ...flags);
 }

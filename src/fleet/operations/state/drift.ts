@@ -6,6 +6,7 @@
  */
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import { DEFAULT_TIMEOUT_SECONDS, type Provider } from '#compiler/webhook';
+import type { Labels } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import { credentialsModeOf, type DeclaredCluster, type Project, storedWebhookSettings } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
@@ -39,17 +40,20 @@ export interface Drift {
   readonly native: ObjectReference | undefined;
 }
 
-export interface DriftInput {
+export interface WebhooksInput {
   readonly project: Project;
   /** The function's certificate, in PEM. Absent when a public authority has issued it. */
   readonly certificate: string | undefined;
   readonly name: string;
   readonly cluster: Cluster;
-  readonly wanted: LoadedView;
   /** The routing that has answered the probe, or else the one in the webhooks. */
   readonly routing: FleetRouting;
   readonly routingId: string;
   readonly installed: Installed;
+}
+
+export interface DriftInput extends WebhooksInput {
+  readonly wanted: LoadedView;
   /** The cluster's native copies. `undefined` when they were not read. */
   readonly natives: readonly JsonObject[] | undefined;
   readonly kubernetes: string | undefined;
@@ -60,23 +64,11 @@ export interface DriftInput {
 /** Compares a cluster's settings, webhooks and native copies with those that it should have. Throws `InputError`. */
 export function driftOf(input: DriftInput): Drift {
   const { project, name, cluster, wanted, routing, installed, natives } = input;
-  const settings = declaredIn(project, name) ?? presentSettings(project, name, cluster);
-  const defaults = expectedDefaults(name, cluster);
-  const connection = declaredConnection(project, name, settings, connectionOf(name, cluster), wanted.labels, defaults);
+  const { settings, connection, configurations } = expectedWebhooks(input, wanted.labels);
   const kubernetes = input.kubernetes ?? settings.kubernetes ?? cluster.kubernetes;
 
-  // Build the configurations that the cluster's routing and token should give.
-  const endpoint = webhookEndpointOf(installed.configurations);
-  const [token = ''] = installed.tokens;
-  // For a project without `url`, the installed address counts as the right one.
-  const address = addressOf(
-    { name, settings, token, certificate: input.certificate, project: { url: endpoint?.address ?? '', ...project } },
-    connection,
-    input.routingId,
-  );
-  const configurations = clusterConfigurations(routing, address, undefined, installed.configurations.some(isLate));
-
   // Find the declared settings that have not taken effect.
+  const endpoint = webhookEndpointOf(installed.configurations);
   const changes = declaredChanges(
     { document: cluster, connection: connectionOf(name, cluster), routing, endpoint },
     {
@@ -99,6 +91,35 @@ export function driftOf(input: DriftInput): Drift {
     setting: pendingSetting ?? (lacksToken ? 'the function does not know its new token yet' : undefined),
     native: natives && firstNativeChange(nativeCopies.objects, natives, connection.provider),
   };
+}
+
+/** Returns the first installed configuration that is not what its routing gives at the declared address. */
+export function findEdit(input: WebhooksInput): WebhookEdit | undefined {
+  const { connection, configurations } = expectedWebhooks(input, {});
+  return webhookEdits(configurations, input.installed, connection.provider)[0];
+}
+
+interface ExpectedWebhooks extends Pick<WantedState, 'connection' | 'configurations'> {
+  readonly settings: DeclaredCluster;
+}
+
+/** Builds the configurations that the cluster's routing and token should give, and returns them with their settings. */
+function expectedWebhooks(input: WebhooksInput, labels: Labels): ExpectedWebhooks {
+  const { project, name, cluster, routing, installed } = input;
+  const settings = declaredIn(project, name) ?? presentSettings(project, name, cluster);
+  const defaults = expectedDefaults(name, cluster);
+  const connection = declaredConnection(project, name, settings, connectionOf(name, cluster), labels, defaults);
+
+  const [token = ''] = installed.tokens;
+  // For a project without `url`, the installed address counts as the right one.
+  const url = webhookEndpointOf(installed.configurations)?.address ?? '';
+  const address = addressOf(
+    { name, settings, token, certificate: input.certificate, project: { url, ...project } },
+    connection,
+    input.routingId,
+  );
+  const configurations = clusterConfigurations(routing, address, undefined, installed.configurations.some(isLate));
+  return { settings, connection, configurations };
 }
 
 /** Returns an edit for each installed configuration that differs from the wanted `configurations`, or is missing. */

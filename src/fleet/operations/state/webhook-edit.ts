@@ -1,4 +1,5 @@
 /** What somebody has changed in a webhook configuration. */
+import { oneLine } from '#authoring/output';
 import type { ObjectReference } from '#cluster-client';
 import type { Provider, WebhookConfiguration } from '#compiler/webhook';
 import { type JsonObject, objectsAt } from '#engine/values';
@@ -17,6 +18,11 @@ export interface WebhookEdit {
    * field manager. webhooks-condition.ts prints a patch that removes them from last to first, so the order matters.
    */
   readonly additions: readonly string[];
+}
+
+/** Formats an edit, as in "its ValidatingWebhookConfiguration was changed or deleted (webhooks[0].failurePolicy)". */
+export function describeEdit({ kind, fields }: WebhookEdit): string {
+  return `its ${kind} was changed or deleted${fields.length > 0 ? ` (${oneLine(fields.join(', '))})` : ''}`;
 }
 
 /**

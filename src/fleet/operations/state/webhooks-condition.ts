@@ -20,7 +20,7 @@ import { failing, type Problem, pending } from './condition.ts';
 import { leftConfigurationsProblem } from './hand-written.ts';
 import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
 import { suspensionText } from './suspension.ts';
-import type { WebhookEdit } from './webhook-edit.ts';
+import { describeEdit, type WebhookEdit } from './webhook-edit.ts';
 
 /** Returns the first thing that is wrong with a cluster's webhooks, or `undefined`. */
 export function webhooksProblem(state: ObservedClusterState): Problem | undefined {
@@ -153,8 +153,9 @@ function nativeCopyFix({ cluster, now, fix }: ObservedClusterState): string {
   return hasSuspension ? `${fix}. After that, any native copy of a suspended policy denies again` : fix;
 }
 
-function editText(state: ObservedClusterState, { kind, name, fields, additions }: WebhookEdit): string {
-  const what = `its ${kind} was changed or deleted${fields.length > 0 ? ` (${oneLine(fields.join(', '))})` : ''}`;
+function editText(state: ObservedClusterState, edit: WebhookEdit): string {
+  const { kind, name, additions } = edit;
+  const what = describeEdit(edit);
   if (state.delivery.kind !== 'export' || additions.length === 0) return `${what}: ${restoreFix(state)}`;
 
   // Backwards, because a removal shifts the later items of a list.

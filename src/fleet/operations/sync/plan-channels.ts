@@ -67,7 +67,10 @@ export function syncWayOf({ isShadow }: SyncJob): Way {
 }
 
 /** Whether a sync is of a kind that is used in incidents, and so gives no cluster a new default. */
-export function isIncident({ keepsChannels = false, rotates = false }: SyncJob): boolean {
+export function isIncident({
+  keepsChannels = false,
+  rotates = false,
+}: Pick<SyncJob, 'keepsChannels' | 'rotates'>): boolean {
   return keepsChannels || rotates;
 }
 

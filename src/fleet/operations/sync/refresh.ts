@@ -1,17 +1,18 @@
 /**
  * `postern sync --refresh`: the sync that is safe on a schedule. An exception ends by itself in the function, but stays
- * in the prefilter and in native copies until a sync.
+ * in the prefilter and in native copies until a sync. And a promotion or a rollback leaves some clusters to a sync.
  */
 import { join } from 'node:path';
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import { deliveryTo, type SyncDelivery } from '#fleet/project';
-import { type Cluster, pinFor } from '#runtime/bundle';
+import { type Channel, type Cluster, type Pin, pinFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { fetchBundle } from '../bundles/bundles.ts';
 import { existingChannel } from '../documents/channels.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { contextOf, declaredIn } from '../documents/connection.ts';
+import { isPromotion } from '../documents/revision-reasons.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { WAITING, WEBHOOKS } from '../gitops/folder.ts';
 import { webhooksIn } from '../gitops/webhooks-file.ts';
@@ -19,11 +20,14 @@ import { areNativeCopiesDue } from '../installation/native-copies.ts';
 import { outageIn } from '../installation/outage.ts';
 import { type Installed, installedAmong, installedIn } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
+import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
+import { findHandEdit } from './only-revision.ts';
 import type { SyncRequest } from './plan-channels.ts';
 
 /**
  * Builds the request for a sync that publishes nothing. It selects the clusters whose webhooks or native copies have an
- * expired exception, or whose files wait for another sync. It never selects a suspended one, which a sync would resume.
+ * expired exception or lack a promotion or a rollback, and those whose files wait for another sync. It never selects a
+ * suspended one, which a sync would resume.
  *
  * Building it needs no signing key, and takes the policies from the store. Throws `InputError` if nothing is published.
  */
@@ -51,7 +55,17 @@ async function isDue(fleet: Fleet, name: string, cluster: Cluster, delivery: Syn
   const isWaiting =
     delivery.kind === 'export' && (await fleet.readFile(join(delivery.folder, name, WAITING))) !== undefined;
   const [routing] = webhooks.routings;
-  return isWaiting || (routing !== undefined && (await hasExpiredException(fleet, name, cluster, routing)));
+  if (isWaiting || routing === undefined) return isWaiting;
+
+  const { channel } = await existingChannel(fleet.store, cluster.channel);
+  const pin = pinFor(channel, name, cluster, routing);
+  if (!pin) return false;
+
+  const served = { ...pin, routing };
+  if (await hasExpiredException(fleet, name, cluster, served)) return true;
+  if (!(await lacksMove(fleet, name, cluster, channel, served))) return false;
+  // The move has left an edit alone, because it may be a step of an emergency.
+  return delivery.kind === 'export' || (await findHandEdit(fleet, name, cluster, webhooks)) === undefined;
 }
 
 /**
@@ -77,16 +91,29 @@ async function readWebhooks(
 }
 
 /** Whether the prefilter of a routing, or the cluster's native copies, may still have an exception that has ended. */
-async function hasExpiredException(fleet: Fleet, name: string, cluster: Cluster, routing: string): Promise<boolean> {
-  const { channel } = await existingChannel(fleet.store, cluster.channel);
-  const served = pinFor(channel, name, cluster, routing);
-  if (!served) return false;
-
+async function hasExpiredException(fleet: Fleet, name: string, cluster: Cluster, served: Pin): Promise<boolean> {
   // This also finds an exception that a rollback has taken back, and whose date is thus no longer known.
-  const { outage } = await outageIn(fleet, name, cluster, { ...served, routing });
+  const { outage } = await outageIn(fleet, name, cluster, served);
   if (outage?.outdated?.endedExceptions.length) return true;
 
   const { exceptions = [] } = (await unlessLost(fleet.archive.policies(served.digest))) ?? {};
   const isAnyExpired = exceptions.some(({ expires }) => Date.parse(expires) <= fleet.now());
   return isAnyExpired && areNativeCopiesDue(fleet, name, cluster, served);
+}
+
+/** Whether the channel's revision is a promotion or a rollback that needs other webhooks or native copies. */
+async function lacksMove(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  channel: Channel,
+  served: Pin,
+): Promise<boolean> {
+  if (channel.restored === undefined && !isPromotion(channel.reason ?? '')) return false;
+
+  const wanted = wantedView(channel, name, firstLabels(name, cluster));
+  if (!isSameView(served, wanted)) return true;
+
+  const { outage } = await outageIn(fleet, name, cluster, served);
+  return outage?.outdated !== undefined || areNativeCopiesDue(fleet, name, cluster, wanted);
 }

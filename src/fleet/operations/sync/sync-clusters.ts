@@ -48,6 +48,8 @@ export interface ClusterJob {
   readonly delivery: Delivery<DeliveryResult>;
   /** The channel that it should follow. */
   readonly channel: Channel;
+  /** Throws `InputError` if the cluster must be left alone. It gets the plan before anything is written for that. */
+  readonly guard?: (plan: Plan) => Promise<void>;
   /** Its plan, if that was made before the channel was written. */
   readonly planned?: Plan | PlanFailure | undefined;
 }
@@ -134,9 +136,10 @@ function createPlanner(fleet: Fleet, jobs: readonly ClusterJob[]): (job: Cluster
   const namesByUid = new Map<string, string>();
 
   return async (job) => {
-    const { request, delivery, channel } = job;
+    const { request, delivery, channel, guard } = job;
     fleet.progress(`planning ${request.name}, cluster ${jobs.indexOf(job) + 1} of ${jobs.length}`);
     const plan = await planCluster(fleet, delivery, request, channel);
+    await guard?.(plan);
 
     // A report can come from a copy of the cluster, so only a uid that this command has read counts.
     const { uid, reported } = plan.observed;
@@ -195,7 +198,7 @@ async function listDiagnostics(plan: Plan, error: unknown): Promise<readonly Dia
 }
 
 /** Turns an expected error into a cluster's row. It rethrows any other, which is a bug and stops the whole sync. */
-function failureResult(name: string, error: unknown): ClusterResult {
+export function failureResult(name: string, error: unknown): ClusterResult {
   if (!(error instanceof InputError || error instanceof StoreError || error instanceof BundleError)) throw error;
   const failure = hasCode(error, 'forbidden') ? `${error.message}; ${ROLES_FIX}` : error.message;
   return { name, actions: [], diagnostics: [], failure };

@@ -1,10 +1,9 @@
 /** Makes the fleet match the repository: publishes the policies, then brings each declared cluster to its channel. */
 
-import { deliveryTo, hasAccess, modeOf, type Project, webhookSettingsOf } from '#fleet/project';
+import { deliveryTo, hasAccess, type Project, webhookSettingsOf } from '#fleet/project';
 import { type Channel, channelKey, clusterKey, readChannel } from '#runtime/bundle';
 import type { Transition } from '../audit/audit-views.ts';
 import { readClusters } from '../documents/clusters.ts';
-import { askFunction } from '../documents/deployed.ts';
 import { Overtaken } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { adoptCommand, rolesCommand } from '../hints.ts';
@@ -19,9 +18,10 @@ import { type CommitRecorder, requirePublishedCommit } from '../rollout/publishe
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { refuseConflicts } from '../rollout/views.ts';
+import { clusterRequests } from './cluster-requests.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { newChannelWarnings, refuseLostChannels } from './new-channels.ts';
-import { isIncident, type SyncJob, type SyncRequest, syncWayOf } from './plan-channels.ts';
+import { type SyncJob, type SyncRequest, syncWayOf } from './plan-channels.ts';
 import { type Publication, planPublication } from './plan-publication.ts';
 import { planRemovals, removeFolders } from './remove-folders.ts';
 import { type ClusterSelection, selectClusters } from './select-clusters.ts';
@@ -95,7 +95,8 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
   const { removed, kept, newNames } = await planRemovals(fleet, request, selection.stored);
   // `newNames` are renamed clusters whose old folders are `kept`. They are skipped, so that reverting the rename leaves
   // nothing behind.
-  const requests = await clusterRequests(fleet, request, selection, newNames);
+  const synced = selection.selected.filter(([name]) => !newNames.includes(name));
+  const requests = await clusterRequests(fleet, request, synced);
   const foreseen = requests.map((cluster) => ({
     request: cluster,
     delivery: chooseDelivery(delivery),
@@ -184,31 +185,6 @@ async function fleetWarnings(
     ...plans.flatMap((plan) => plan.warnings ?? []),
     ...new Set(moves.flatMap((move) => move.warnings)),
   ];
-}
-
-async function clusterRequests(
-  fleet: Fleet,
-  job: SyncJob,
-  { selected }: ClusterSelection,
-  skippedNames: readonly string[],
-): Promise<readonly ClusterRequest[]> {
-  const { delivery, isDryRun = false, rotates = false, forgets = false, takesOver = false } = job;
-  const deploysPods = hasAccess(delivery) && fleet.project.image !== undefined;
-  const hasStoreRoutes = deploysPods && (await askFunction(fleet)).kind === 'answered';
-
-  return selected
-    .filter(([name]) => !skippedNames.includes(name))
-    .map(([name, settings]) => ({
-      name,
-      settings,
-      ...modeOf(fleet.project, settings, delivery),
-      isDryRun,
-      rotates,
-      isIncident: isIncident(job),
-      forgets,
-      takesOver,
-      hasStoreRoutes,
-    }));
 }
 
 /** Throws `Overtaken` if the lease is lost or a channel has moved, because then the probes prove nothing. */

@@ -183,6 +183,7 @@ describe('a rollback', () => {
       { ...ROLLBACK, channel: 'stable' },
       { given: () => false, text: () => undefined },
       io,
+      { updatesClusters: false },
     );
     world.tick();
 

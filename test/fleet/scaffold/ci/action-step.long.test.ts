@@ -26,12 +26,12 @@ it.each([
   [{ action: 'canary', target: 'env in (a, b)' }, [`${SYNC}|--allow-deletion|--selector=env in (a, b)`]],
   [{ action: 'canary', target: TEXT }, [`${SYNC}|--allow-deletion|--selector=${TEXT}`]],
   [{ action: 'shadow' }, [`${SYNC}|--allow-deletion|--shadow`]],
-  [{ action: 'promote' }, ['promote|--|stable', `${SYNC}|--no-publish`]],
+  [{ action: 'promote' }, ['promote|--|stable', `${SYNC}|--refresh`]],
   [
     { action: 'promote', target: 'a b', 'allow-any-loss': true },
-    ['promote|--allow-any-loss|--|a|b', `${SYNC}|--no-publish`],
+    ['promote|--allow-any-loss|--|a|b', `${SYNC}|--refresh`],
   ],
-  [{ action: 'rollback' }, ['rollback|--', `${SYNC}|--no-publish`]],
+  [{ action: 'rollback' }, ['rollback|--', `${SYNC}|--refresh`]],
   [{ action: 'suspend', target: 'a --all' }, ['suspend|--|a|--all']],
   [{ action: 'suspend', target: '*' }, ['suspend|--all']],
   [{ action: 'rotate', target: `a ${TEXT}` }, [`${SYNC}|--no-publish|--rotate|--selector=a ${TEXT}`]],
@@ -45,11 +45,11 @@ it.each([
   ],
   [
     { action: 'promote', 'allow-stale': true },
-    ['promote|--allow-stale|--|stable', 'sync|--allow-stale|-o|markdown|--no-publish'],
+    ['promote|--allow-stale|--|stable', 'sync|--allow-stale|-o|markdown|--refresh'],
   ],
   [
     { action: 'rollback', to: TEXT, deployed: true },
-    [`rollback|--deployed|--to=${TEXT}|--`, 'sync|--deployed|-o|markdown|--no-publish'],
+    [`rollback|--deployed|--to=${TEXT}|--`, 'sync|--deployed|-o|markdown|--refresh'],
   ],
 ])('%j runs %j', (inputs, commands) => {
   expect(run(inputs)).toEqual({ status: 0, commands, waits: inputs.action !== 'suspend' });

@@ -1,0 +1,29 @@
+/** Turns what a command asks of the fleet into one request for each cluster. */
+
+import { type DeclaredCluster, hasAccess, modeOf } from '#fleet/project';
+import { askFunction } from '../documents/deployed.ts';
+import type { Fleet } from '../fleet.ts';
+import type { ClusterRequest } from '../render/input.ts';
+import { isIncident, type SyncJob } from './plan-channels.ts';
+
+export async function clusterRequests(
+  fleet: Fleet,
+  job: Omit<SyncJob, 'compiled' | 'bundle'>,
+  clusters: readonly (readonly [name: string, settings: DeclaredCluster])[],
+): Promise<readonly ClusterRequest[]> {
+  const { delivery, isDryRun = false, rotates = false, forgets = false, takesOver = false } = job;
+  const deploysPods = hasAccess(delivery) && fleet.project.image !== undefined;
+  const hasStoreRoutes = deploysPods && (await askFunction(fleet)).kind === 'answered';
+
+  return clusters.map(([name, settings]) => ({
+    name,
+    settings,
+    ...modeOf(fleet.project, settings, delivery),
+    isDryRun,
+    rotates,
+    isIncident: isIncident(job),
+    forgets,
+    takesOver,
+    hasStoreRoutes,
+  }));
+}

@@ -1,0 +1,125 @@
+/**
+ * The second half of a promotion or a rollback: once the channel has moved, it brings the clusters of a direct sync to
+ * the new revision. Nothing here can undo the move or fail the command.
+ */
+
+import pMap from 'p-map';
+import { InputError } from '#engine/diagnostics';
+import type { DeclaredCluster } from '#fleet/project';
+import { type Channel, type Cluster, clusterKey } from '#runtime/bundle';
+import { existingChannel } from '../documents/channels.ts';
+import { readClusters } from '../documents/clusters.ts';
+import { declaredIn, isSyncedDirectly } from '../documents/connection.ts';
+import { withLease } from '../documents/lease.ts';
+import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import type { MovePlan } from '../publish/move.ts';
+import { without } from '../without.ts';
+import { clusterRequests } from './cluster-requests.ts';
+import { KEEPING_SUSPENSIONS, refuseOtherChanges, UNSYNCED } from './only-revision.ts';
+import { type ClusterResult, failureResult, syncClusters } from './sync-clusters.ts';
+
+/** A cluster that a move should update. */
+export interface DirectCluster {
+  readonly name: string;
+  readonly settings: DeclaredCluster;
+}
+
+export interface FinishedMove {
+  /** One row for each cluster that was reached. It has a `failure` if the cluster was left alone. */
+  readonly results: readonly ClusterResult[];
+  /** Why each other cluster was not even read, by its name. */
+  readonly unread: ReadonlyMap<string, string>;
+}
+
+/** How long a cluster that does not answer can delay the command. A login plugin takes a second or two of that. */
+const REACH_TIMEOUT_MS = 6_000;
+
+/** Lists the declared clusters of a channel that a direct sync has delivered. Rejects with `StoreError`. */
+export async function listDirectClusters(
+  { project, store }: Fleet,
+  channel: string,
+): Promise<readonly DirectCluster[]> {
+  const isDirect = (name: string, cluster: Cluster): boolean =>
+    cluster.channel === channel && isSyncedDirectly(project, name, cluster);
+
+  return [...(await readClusters(store)).clusters].flatMap(([name, cluster]) => {
+    const settings = declaredIn(project, name);
+    return settings && isDirect(name, cluster) ? [{ name, settings }] : [];
+  });
+}
+
+/** Updates the `clusters` that this machine reaches, or with `isDryRun` plans that. It rejects only for a bug. */
+export async function finishMove(
+  fleet: Fleet,
+  { intent, channel }: MovePlan,
+  clusters: readonly DirectCluster[],
+  isDryRun: boolean,
+): Promise<FinishedMove> {
+  const unread = new Map<string, string>();
+  const noteObstacle = async (cluster: DirectCluster): Promise<void> => {
+    const obstacle = await findObstacle(fleet, intent.channel, cluster).catch(
+      (error: unknown) => failureResult(cluster.name, error).failure,
+    );
+    if (obstacle !== undefined) unread.set(cluster.name, obstacle);
+  };
+  await pMap(clusters, noteObstacle, IN_PARALLEL);
+
+  const reached = clusters.filter(({ name }) => !unread.has(name));
+  if (reached.length === 0) return { results: [], unread };
+
+  // The objects in the policies' tests only serve as examples in warnings, and a move reads no policy file.
+  const withoutFiles = without(fleet, 'testedObjects');
+  const delivering = isDryRun
+    ? deliver(withoutFiles, channel, reached, true)
+    : withLease(withoutFiles, `delivery of the ${intent.kind}`, async (leased) =>
+        // Another command may have moved the channel since this one released the lease.
+        deliver(leased, (await existingChannel(leased.store, intent.channel)).channel, reached, false),
+      );
+  const results = await delivering.catch((error: unknown) => reached.map(({ name }) => failureResult(name, error)));
+  return { results, unread };
+}
+
+/** Says why a cluster cannot be updated from here, as far as that shows without a plan. Rejects with `StoreError`. */
+async function findObstacle(
+  fleet: Fleet,
+  channel: string,
+  { name, settings }: DirectCluster,
+): Promise<string | undefined> {
+  const { channel: declared = fleet.project.channel, context = name } = settings;
+  if (declared !== channel) return `${UNSYNCED} (channel: ${channel} to ${declared})`;
+
+  // Another key derives other tokens. Without any key this is a dry run, which assumes the usual one.
+  const hasOtherKey = fleet.isOfflineKey || (fleet.signer && !(await fleet.hasPresentSignature(clusterKey(name))));
+  if (hasOtherKey)
+    return 'this command does not sign with the key that it was synced with. Sync it only with your usual key';
+
+  if (await fleet.lacksContext(context)) return `this machine has no context \`${context}\``;
+  try {
+    await fleet.cluster(context).info(REACH_TIMEOUT_MS);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    return `this machine cannot reach it: ${error.message}`;
+  }
+}
+
+async function deliver(
+  fleet: Fleet,
+  channel: Channel,
+  clusters: readonly DirectCluster[],
+  isDryRun: boolean,
+): Promise<readonly ClusterResult[]> {
+  const job = { delivery: { kind: 'apply' }, keepsChannels: true, isDryRun } as const;
+  const declarations = clusters.map(({ name, settings }) => [name, settings] as const);
+  const requests = await clusterRequests(fleet, job, declarations);
+
+  return syncClusters(
+    fleet,
+    requests.map((request) => ({
+      request,
+      channel,
+      delivery: KEEPING_SUSPENSIONS,
+      guard: (plan) => refuseOtherChanges(fleet, plan),
+    })),
+  );
+}
