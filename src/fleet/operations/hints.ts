@@ -195,20 +195,20 @@ export async function syncWouldReplace(
 const AFTER_SYNC: Readonly<Record<SyncDelivery['kind'], string>> = { apply: '', export: ', and commit its files' };
 
 interface FixOptions {
-  /** The channel was rolled back, so the sync must not publish the checkout, which may still have the bad change. */
-  readonly isRolledBack?: boolean;
+  /** The clusters only lack what their channel has, so the sync must not publish the checkout. */
+  readonly keepsChannel?: boolean;
   /** The channel of the clusters, if the caller has read it. */
   readonly followed?: Channel | undefined;
 }
 
 /**
  * Returns the fix that gives these clusters what is published, such as "run `postern sync`". If `syncWouldReplace`
- * says so, or with `isRolledBack`, the command has `--no-publish`. Never rejects.
+ * says so, or with `keepsChannel`, the command has `--no-publish`. Never rejects.
  */
 export async function syncFix(
   { project, store }: Fleet,
   clusters: ClusterEntries,
-  { isRolledBack, followed }: FixOptions = {},
+  { keepsChannel: mustKeep, followed }: FixOptions = {},
 ): Promise<string> {
   // A sync publishes to the project's channel, so that is the one whose candidate it could end.
   const isProjectChannel = followed && [...clusters].every(([, cluster]) => cluster.channel === project.channel);
@@ -216,17 +216,14 @@ export async function syncFix(
     ? followed
     : (await readChannel(store, project.channel).catch(() => undefined))?.channel;
   const delivery = deliveryFor(project, clusters);
-  const keepsChannel = isRolledBack || (await syncWouldReplace({ project, store }, channel));
+  const keepsChannel = mustKeep || (await syncWouldReplace({ project, store }, channel));
 
   if (project.branch !== undefined && !keepsChannel) return WORKFLOW_FIX;
   const command = syncCommand(project, delivery, ...(keepsChannel ? ['--no-publish'] : []));
   return `run ${command}${project.branch === undefined ? AFTER_SYNC[delivery.kind] : ''}`;
 }
 
-/**
- * Returns the fix that updates one cluster's webhooks. After a rollback its command has `--no-publish`, because Git may
- * still have the bad change.
- */
+/** Returns the fix that updates one cluster's webhooks. */
 export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, options?: FixOptions): Promise<string> {
   if (declaredIn(fleet.project, name)) return syncFix(fleet, [[name, cluster]], options);
 

@@ -2,8 +2,6 @@
  * Sums up the conditions of a cluster. It is `enforcing` only if all of them hold, which needs a probe through its API
  * server.
  */
-import type { Fleet } from '../fleet.ts';
-import { fixFor } from '../hints.ts';
 import type { ClusterOutage } from '../installation/outage.ts';
 import { failsClosed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
@@ -39,6 +37,8 @@ export interface Health extends OutageRisks {
   readonly outage?: ClusterOutage;
   /** How to update the webhooks of an enforcing cluster, if they were made for other rules or exceptions. */
   readonly fix?: string;
+  /** Set if its webhooks or native copies lack a change that its channel has. */
+  readonly behind?: true;
   /** Set after `postern suspend`. The state is `failing`. */
   readonly suspended?: true;
   /** The native bindings that still deny in a suspended cluster. Absent if none was seen. */
@@ -54,9 +54,9 @@ export interface Health extends OutageRisks {
   readonly sender?: NonNullable<Observation['reported']>;
 }
 
-/** Sums up a cluster's state for `status`, `doctor` and the console. Never rejects. */
-export async function healthOf(fleet: Fleet, state: ObservedClusterState): Promise<Health> {
-  const { name, cluster, channel, outage } = state;
+/** Sums up a cluster's state for `status`, `doctor` and the console. */
+export function healthOf(state: ObservedClusterState): Health {
+  const { outage, fix, isBehind } = state;
   const { installed, probed, reported, copy } = state.observed;
   const observedFields = {
     ...(installed && { failClosed: failsClosed(installed.configurations) }),
@@ -87,9 +87,8 @@ export async function healthOf(fleet: Fleet, state: ObservedClusterState): Promi
     ...(installed && hasOldWebhooks(installed) && { lacksProbe: true }),
     ...(lacksSender(state) && { lacksSender: true }),
     ...(state.missedRules && { missedRules: state.missedRules }),
-    ...(needsSync && {
-      fix: await fixFor(fleet, name, cluster, { followed: channel, isRolledBack: channel.restored !== undefined }),
-    }),
+    ...(needsSync && { fix }),
+    ...(isBehind && { behind: true }),
   };
 }
 

@@ -4,7 +4,7 @@
  */
 
 import pMap from 'p-map';
-import { formatShortWarning, someOf } from '#authoring/output';
+import { formatShortWarning } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { once, plural } from '#engine/values';
 import { deliveryTo } from '#fleet/project';
@@ -175,7 +175,7 @@ async function clusterChecks(
     return `${server}, Kubernetes ${version}`;
   };
 
-  const health = await healthOf(fleet, state);
+  const health = healthOf(state);
   const { unmet = [] } = health;
   const { attestors = [] } = (await unlessLost(fleet.archive.policies(digestFor(channel, name)))) ?? {};
   const roots = rootChecks(attestors, fleet.now());
@@ -187,7 +187,6 @@ async function clusterChecks(
     ...unmet.slice(1).map(({ type, reason }) => rejectedCheck(`and ${type}`, new Error(reason))),
     ...(copy && unmet.length === 0 ? [['copy', async () => copyReminder(name, copy.uid)] as const] : []),
     ...suspensionLines([[name, cluster]], fleet.now()).map((text) => warningCheck('suspension', text)),
-    ...notYetRefusedChecks(health),
     ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', formatShortWarning(warning))),
     ...(olderPods ? [warningCheck('version', olderPods)] : []),
     ...snapshotChecks(state.observed),
@@ -219,13 +218,6 @@ async function clusterChecks(
     ...registryChecks(attestors, client),
     ...roots,
   ];
-}
-
-/** Warns of the bindings that are in force, and whose violators an outage admits until the cluster gets new webhooks. */
-function notYetRefusedChecks({ outage, fix }: Health): readonly ReturnType<typeof warningCheck>[] {
-  const names = outage?.outdated?.notYetRefused ?? [];
-  if (names.length === 0 || fix === undefined) return [];
-  return [warningCheck('outage', `an outage admits violators of ${someOf(names, 'bindings')}: ${fix}`)];
 }
 
 /** Says what a cluster enforces. Throws if it is not enforcing: `CheckSkipped` if its webhooks just have no probe. */

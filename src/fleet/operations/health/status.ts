@@ -129,7 +129,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     channels: Object.fromEntries(channels),
     clusters,
     exceptions: await endingExceptions(fleet, readable),
-    fix,
+    fix: clusters.some(({ behind }) => behind) ? await syncFix(fleet, stored.clusters, { keepsChannel: true }) : fix,
     warnings: [
       ...(await reserveWarnings(store)),
       ...clusters.flatMap(({ name, olderPods }) => (olderPods ? `${name}: ${olderPods}` : [])),
@@ -218,7 +218,7 @@ async function examineCluster(
   };
   // Without a usable channel there is no state, and the channel's problem takes its place.
   const state = 'problem' in channel ? channel : await readState(fleet, { ...request, channel });
-  const health = 'problem' in state ? failing(state.problem) : await healthOf(fleet, state);
+  const health = 'problem' in state ? failing(state.problem) : healthOf(state);
 
   // The token of the command's own probes is not one of the cluster's.
   const tokens = isRotating ? cluster.tokens.filter((token) => token !== record.callerDigest).length : 1;

@@ -45,6 +45,10 @@ export interface ObservedClusterState extends ObservedCluster {
   readonly newest?: Pin | undefined;
   /** The native policies that were last applied or exported are not those of `wanted`. */
   readonly areNativeCopiesDue?: boolean;
+  /** Its webhooks or native copies were made for another revision, or for exceptions that have ended since. */
+  readonly isBehind?: boolean;
+  /** What an outage would admit for that reason, such as "violators of no-host-network". */
+  readonly admittedInOutage?: readonly string[];
   /** Present when its webhooks were read, and still follow the channel. */
   readonly drift?: Drift | undefined;
   /** What the policies match, and the webhooks' `rules` do not send. Only if all its webhooks are hand-written. */

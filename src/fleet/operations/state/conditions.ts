@@ -24,7 +24,7 @@ export function unmetConditions(state: ObservedClusterState): readonly UnmetCond
     ['store', storeProblem(state)],
     ['facts', factsProblem(state)],
     ['probe', probeProblem(state)],
-    ['webhooks', webhooksProblem(state)],
+    ['webhooks', withReach(webhooksProblem(state), state)],
   ]);
 }
 
@@ -48,6 +48,14 @@ function ranked(problems: readonly (readonly [ConditionType, Problem | undefined
     .flatMap(([type, problem]) => (problem ? [{ type, ...problem }] : []))
     .sort((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state))
     .filter(({ type, state }, index) => index === 0 || state === 'failing' || type === 'identity');
+}
+
+/** Adds to a pending change that the cluster does not answer, because the advised command would then fail too. */
+function withReach(problem: Problem | undefined, { delivery, observed }: ObservedCluster): Problem | undefined {
+  const { installed, reported, probed } = observed;
+  const isOutOfReach = delivery.kind === 'apply' && !installed && !reported && probed?.kind === 'unknown';
+  if (problem?.state !== 'pending' || !isOutOfReach) return problem;
+  return { ...problem, reason: `${problem.reason}. This machine cannot reach it: ${probed.reason}` };
 }
 
 function probeAnswer({ observed: { probed } }: ObservedCluster): ProbeReport | undefined {

@@ -28,6 +28,7 @@ import { olderFunctionProblem } from '../pods/older-peers.ts';
 import { type OutageRisks, outageRisksIn } from '../render/outage-risks.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
+import { listAdmittedInOutage } from './admitted-in-outage.ts';
 import type { ObservedClusterState } from './cluster-state.ts';
 import { type Drift, driftOf } from './drift.ts';
 import { readMissedRules } from './hand-written.ts';
@@ -88,14 +89,21 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Ob
     // whether they differ. Otherwise, compare the wanted ones with those that the last sync has recorded.
     const areCopiesDue = !(drift && observed.natives) && (await areNativeCopiesDue(fleet, name, cluster, state.wanted));
 
-    // The cluster needs a sync if its newest webhooks cannot serve the wanted revision, or its native copies differ.
-    const isBehind = (newest && !isSameView(newest, state.wanted)) || areCopiesDue || drift?.native !== undefined;
-    // `restored` is set if the channel's revision is a rollback. Git may then still have the bad change, so the
-    // suggested sync must not publish. A cluster that only lacks its newest files needs no sync, and keeps that fix.
-    const isRolledBack = isBehind && channel.restored !== undefined && !lacksFiles;
+    // The cluster needs a sync if its webhooks cannot serve the wanted revision, were made for other rules, or if its
+    // native copies differ.
+    const isBehind =
+      (newest !== undefined && !isSameView(newest, state.wanted)) ||
+      state.outage?.outdated !== undefined ||
+      areCopiesDue ||
+      drift?.native !== undefined;
+    // That sync must not publish: the checkout can have drafts, or a change that was rolled back. A cluster that only
+    // lacks its newest files needs no sync, and keeps that fix.
+    const keepsChannel = isBehind && !lacksFiles;
     return {
       ...state,
-      ...(isRolledBack && { fix: await fixFor(fleet, name, cluster, { followed: channel, isRolledBack }) }),
+      ...(keepsChannel && { fix: await fixFor(fleet, name, cluster, { followed: channel, keepsChannel }) }),
+      isBehind,
+      admittedInOutage: listAdmittedInOutage(state, await fleet.archive.policies(state.wanted.digest)),
       drift,
       missedRules: await readMissedRules(fleet, state),
       leftoverProblem: await readLeftoverProblem(fleet, state),

@@ -83,15 +83,15 @@ function isExempting({ name, cluster }: ObservedClusterState, { configurations }
  * Returns a problem if the store shows that a cluster needs new webhooks or native copies. `undefined` proves nothing:
  * the store cannot show that a cluster is up to date.
  */
-function problemInStore({
-  channel,
-  wanted,
-  newest,
-  areNativeCopiesDue,
-  fix,
-}: ObservedClusterState): Problem | undefined {
+function problemInStore(state: ObservedClusterState): Problem | undefined {
+  const { channel, wanted, newest, areNativeCopiesDue, fix } = state;
   if (newest && !isSameView(newest, wanted)) return pending(`revision ${channel.revision} needs new webhooks: ${fix}`);
-  return areNativeCopiesDue ? pending(`its native policies are out of date: ${fix}`) : undefined;
+  return areNativeCopiesDue ? pending(`its native policies are out of date: ${fix}`) : problemInOutage(state);
+}
+
+function problemInOutage({ admittedInOutage = [], fix }: ObservedClusterState): Problem | undefined {
+  if (admittedInOutage.length === 0) return undefined;
+  return pending(`its webhooks are out of date, so an outage would admit ${admittedInOutage.join(', and ')}: ${fix}`);
 }
 
 /**
@@ -141,7 +141,7 @@ function problemInWebhooks(
     return pending(`${referenceText(drift.native)} is out of date in the cluster: ${nativeCopyFix(state)}`);
   if (state.outage?.outdated && state.lacksFiles)
     return pending(`its webhooks are of an earlier sync, which matters in an outage: ${fix}`);
-  return undefined;
+  return problemInOutage(state);
 }
 
 /**
