@@ -4,7 +4,7 @@
  * 1. Write the store and the facts.
  * 2. Probe through a temporary webhook.
  * 3. Apply the webhooks, and then the native policies.
- * 4. Probe through the real webhooks.
+ * 4. Probe through the real webhooks, and read them back.
  * 5. Remove what is no longer needed.
  */
 
@@ -24,6 +24,8 @@ import { observeSnapshot } from '../observe/snapshot.ts';
 import type { Plan } from '../plan/plan.ts';
 import { preflightConfiguration } from '../render/configurations.ts';
 import { snapshotProblem } from '../state/facts-condition.ts';
+import { readEdit } from '../state/read-edit.ts';
+import { describeEdit } from '../state/webhook-edit.ts';
 import { makeDueReserve } from './copy-reserve.ts';
 import { type DeliveryResult, done, type Outcome, observeAgain, renderAgain, type Step } from './delivery.ts';
 import { applyEarlyExceptions } from './excepted-objects.ts';
@@ -35,6 +37,9 @@ import { type Preparation, prepareFunction, type Verify, withOldSources } from '
 import { applyRights, provideInCluster, tryToApplyRights } from './provide-facts.ts';
 import { endRotation, isSaved, updateRecord } from './record.ts';
 import { hasNewRanges, restoreRanges } from './source-ranges.ts';
+
+const REWRITE_FIX =
+  "exempt postern's webhooks from the provider's or the cluster's policy that changes them, and sync again";
 
 const PROVIDER = provideInCluster({ canRetryDenied: true });
 
@@ -107,7 +112,9 @@ async function applyAndProve(fleet: Fleet, prepared: Preparation, actions: reado
   const endsRotation = connection.isRotating && plan.request.credentials.kind === 'derived';
   if (endsRotation && !(await endRotation(fleet, name, cluster, await installedIn(client, name))))
     return { ...applied, failure: 'another webhook configuration still has the old token, so that stays valid' };
-  return { ...applied, enforcing: served.revision };
+
+  const rewrite = await findRewrite(fleet, plan, cluster);
+  return rewrite === undefined ? { ...applied, enforcing: served.revision } : { ...applied, failure: rewrite };
 }
 
 /**
@@ -130,6 +137,9 @@ async function applyWithoutProbe(
     await pruneNative(fleet, client, unneededNative(plan, plan.changes.native.prune));
     await updateRecord(fleet, plan.request.name, afterApply, { applied: plan.served.routing });
     await tryToApplyRights(fleet, plan);
+
+    const rewrite = await findRewrite(fleet, plan, cluster);
+    if (rewrite !== undefined) return { plan, actions, failure: `${reason}; ${rewrite}` };
     return { plan, actions, failure: `${reason}; ${DELIVERED_IN_OUTAGE}`, delivered: true };
   }
 
@@ -137,6 +147,22 @@ async function applyWithoutProbe(
   const rangesNote = await restoreRanges(fleet, plan, cluster);
   const outcome = loosened.length > 0 ? 'only what needs no probe was done' : 'its webhooks were left as they are';
   return { plan, actions: loosened, failure: `${reason}${rangesNote}; ${outcome}${advice}` };
+}
+
+/**
+ * Reads the applied webhooks back, and says how they differ from what was sent. A provider can change them on their way
+ * in, and the probe does not show that.
+ */
+async function findRewrite(
+  fleet: Fleet,
+  { request, connection, changes }: Plan,
+  cluster: Cluster,
+): Promise<string | undefined> {
+  if (changes.webhooks.apply.length === 0) return undefined;
+
+  const installed = await installedIn(fleet.cluster(connection.context), request.name);
+  const edit = await readEdit(fleet, request.name, cluster, installed);
+  return edit && `${describeEdit(edit)} as the cluster stored it: ${REWRITE_FIX}`;
 }
 
 async function describeFailure(fleet: Fleet, plan: Plan, cluster: Cluster, failure: ProbeFailure): Promise<string> {
