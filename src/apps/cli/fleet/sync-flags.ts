@@ -33,7 +33,7 @@ export const SYNC_FLAGS = {
   rotate: { help: 'give each cluster a new token' },
   'take-over': { help: 'replace the webhooks and native policies of another project' },
   'allow-any-loss': {
-    help: 'as --allow-deletion, and also if a changed label or selector takes a Deny binding from a cluster; with --out, also delete the manifests of a removed cluster that still runs postern',
+    help: 'as --allow-deletion, and also if a changed label or selector takes a Deny binding from a cluster, a param in a file hides those of a cluster, or a cluster has newer webhooks than the store; with --out, also delete the manifests of a removed cluster that still runs postern',
   },
   'allow-deletion': {
     help: 'publish although you have deleted policies or bindings; it still refuses if a changed label or selector takes a Deny binding from a cluster',

@@ -5,6 +5,7 @@ import { inspectCluster, refuseUndeliverable } from '../plan/in-cluster.ts';
 import { readRenderInput } from '../plan/input.ts';
 import { observeWithAccess } from '../plan/observation.ts';
 import { requireSwitchRights } from '../plan/present.ts';
+import { refuseRestoredStore } from '../plan/restored-store.ts';
 import { applyPlan } from './apply.ts';
 import type { Delivery, DeliveryResult } from './delivery.ts';
 
@@ -21,6 +22,7 @@ export const TO_CLUSTER: Delivery<DeliveryResult> = {
       channel,
       chooseSyncDefaults,
     );
+    if (!known.isTakenOver) await refuseRestoredStore(fleet, input, known.observed.installed);
     return { input, present: { document: before }, advice: [], isComplete: false };
   },
 

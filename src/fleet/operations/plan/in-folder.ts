@@ -19,6 +19,7 @@ import { refuseEditedCredentials, revertWarnings } from './edited-credentials.ts
 import { readRenderInput } from './input.ts';
 import { observeWithoutAccess } from './observation.ts';
 import type { PlanBasis } from './plan.ts';
+import { refuseRestoredStore } from './restored-store.ts';
 
 /** Reads the cluster's files in the folder `out`, and what its sender has stored. Throws `InputError`. */
 export async function observeExport(
@@ -39,6 +40,7 @@ export async function observeExport(
   const known = await observeWithoutAccess(fleet, request, before, exported);
   const input = await readRenderInput(fleet, { ...known, request, before, last }, channel, chooseSyncDefaults);
   refuseEditedCredentials(input);
+  await refuseRestoredStore(fleet, input, known.given.lastRendered?.installed);
 
   return { input, present: { document: before, ...known.given.lastRendered, exported }, advice, isComplete: false };
 }

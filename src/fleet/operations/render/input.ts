@@ -61,6 +61,8 @@ export interface ClusterRequest extends ClusterMode {
   readonly isIncident?: boolean;
   /** `connect -o json`: the user writes the webhooks by hand. */
   readonly asksForUrls?: boolean;
+  /** Replaces webhooks that are newer than the store (plan/restored-store.ts). */
+  readonly allowsRestoredStore?: boolean;
   /** Replaces the webhooks of another project. */
   readonly takesOver?: boolean;
   /** `--forget-previous`: the webhooks need not cover the previous revision. */

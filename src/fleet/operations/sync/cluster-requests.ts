@@ -6,10 +6,12 @@ import type { Fleet } from '../fleet.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import { isIncident, type SyncJob } from './plan-channels.ts';
 
+/** `published` names the channels that get the checkout's policies from this command. */
 export async function clusterRequests(
   fleet: Fleet,
   job: Omit<SyncJob, 'compiled' | 'bundle'>,
   clusters: readonly (readonly [name: string, settings: DeclaredCluster])[],
+  published: readonly string[] = [],
 ): Promise<readonly ClusterRequest[]> {
   const { delivery, isDryRun = false, rotates = false, forgets = false, takesOver = false } = job;
   const deploysPods = hasAccess(delivery) && fleet.project.image !== undefined;
@@ -24,6 +26,7 @@ export async function clusterRequests(
     isIncident: isIncident(job),
     forgets,
     takesOver,
+    allowsRestoredStore: job.allowRemoval === true || published.includes(settings.channel ?? fleet.project.channel),
     hasStoreRoutes,
   }));
 }

@@ -28,7 +28,7 @@ import { isIncident, type PlannedChannels, type SyncJob, syncWayOf } from './pla
 import type { ClusterSelection } from './select-clusters.ts';
 
 /** A cluster whose channel the sync has planned. */
-interface ClusterChange {
+export interface ClusterChange {
   readonly name: string;
   /** Its document in the store. Absent for a new cluster. */
   readonly cluster: Cluster | undefined;
@@ -81,7 +81,8 @@ function refusalLines(refusals: readonly (Refusal & { readonly name: string })[]
   });
 }
 
-async function listChanges(
+/** Lists each stored or declared cluster whose next channel is among the planned `channels`. */
+export async function listChanges(
   { project, store }: Fleet,
   { all, selected, stored }: ClusterSelection,
   channels: ReadonlyMap<string, Channel>,

@@ -8,6 +8,7 @@ import type { Fleet } from '../fleet.ts';
 import type { MovePlan } from '../publish/move.ts';
 import { isUnrelatedToCandidate } from '../publish/trial.ts';
 import type { CommitRecorder } from '../rollout/published-commit.ts';
+import { guardHiddenParams } from './hidden-params.ts';
 import { guardNewRefusals } from './new-refusals.ts';
 import { type PlannedChannels, planChannels, type SyncJob } from './plan-channels.ts';
 import type { ClusterSelection } from './select-clusters.ts';
@@ -52,7 +53,14 @@ export async function planPublication(
   const moves = planned.plans.flatMap(({ move }) => move ?? []);
   const withheld = planned.plans.flatMap((plan) => plan.withheld ?? []).join('; ');
 
-  const warnings = await guardNewRefusals(fleet, request, selection, planned);
+  const hidden = await guardHiddenParams(fleet, request, selection, planned.channels);
+  const gains = new Map(
+    [...planned.gains].map(([name, own]) => [
+      name,
+      { ...own, loses: [...own.loses, ...(hidden.lost.get(name) ?? [])] },
+    ]),
+  );
+  const warnings = [...hidden.warnings, ...(await guardNewRefusals(fleet, request, selection, planned))];
 
   const recordCommit = async (): Promise<void> => {
     if (!active || !isTrial) return commit.published(keepsCandidate);
@@ -62,5 +70,5 @@ export async function planPublication(
     if (move || !active.candidate) await commit.tried(move?.channel.candidate?.digest);
   };
 
-  return { ...planned, plans: [...planned.plans, { warnings }], moves, withheld, recordCommit };
+  return { ...planned, gains, plans: [...planned.plans, { warnings }], moves, withheld, recordCommit };
 }

@@ -96,7 +96,13 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
   // `newNames` are renamed clusters whose old folders are `kept`. They are skipped, so that reverting the rename leaves
   // nothing behind.
   const synced = selection.selected.filter(([name]) => !newNames.includes(name));
-  const requests = await clusterRequests(fleet, request, synced);
+  const enforced = moves.filter(({ intent }) => intent.kind === 'publish' && !request.isShadow);
+  const requests = await clusterRequests(
+    fleet,
+    request,
+    synced,
+    enforced.map(({ intent }) => intent.channel),
+  );
   const foreseen = requests.map((cluster) => ({
     request: cluster,
     delivery: chooseDelivery(delivery),

@@ -1,0 +1,55 @@
+/**
+ * Keeps a sync from taking a cluster back to the state of a restored bucket. The cluster's webhooks then name a routing
+ * that was stored after the backup, and its channel may have lost a promotion with it.
+ */
+import { InputError } from '#engine/diagnostics';
+import { urlRoutingOf } from '#runtime/bundle';
+import { unlessLost } from '../bundles/archive.ts';
+import { connectionOf, lastDeliveryOf } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
+import { syncCommand } from '../hints.ts';
+import { failsClosed, type Installed } from '../objects/installed.ts';
+import { type RenderInput, wantedSettings } from '../render/input.ts';
+
+const GUIDE = 'docs/operate/recovery.md#the-bucket-is-lost-or-restored';
+
+/**
+ * Throws `InputError` if the store has the cluster's document, but not the routing of its `installed` webhooks. For an
+ * export, those are the ones in its files.
+ */
+export async function refuseRestoredStore(
+  fleet: Fleet,
+  input: RenderInput,
+  installed: Installed | undefined,
+): Promise<void> {
+  const { request, published } = input;
+  const { before, channelName } = published;
+  if (!before || !installed || request.allowsRestoredStore || opensCluster(input, installed)) return;
+
+  // A sync that has begun to replace these webhooks may finish, as the second one after a lost bucket must. `backstop`
+  // is absent until a delivery has ended, and an export keeps its old webhooks while it has an `unwritten` routing.
+  const { backstop, unwritten, applied } = connectionOf(request.name, before).record;
+  if (backstop === undefined || unwritten !== undefined) return;
+
+  const known = [applied, ...(before.routings ?? []).map(urlRoutingOf)];
+  for (const routing of installed.routings) {
+    if (routing === undefined || known.includes(routing) || (await unlessLost(fleet.archive.routing(routing))))
+      continue;
+
+    const sync = syncCommand(
+      fleet.project,
+      lastDeliveryOf(fleet.project, request.name, before),
+      '--no-publish',
+      '--allow-any-loss',
+    );
+    throw new InputError(
+      `its webhooks are newer than the store, as after a restore of the bucket, so the channel ${channelName} may have lost policies, and the cluster was left alone. Publish to that channel what it ran last, and then run ${sync} (${GUIDE})`,
+    );
+  }
+}
+
+/** Whether the sync makes closed webhooks fail open, which is a way out of an outage. */
+function opensCluster(input: RenderInput, { configurations }: Installed): boolean {
+  const { failClosed, prefilter } = wantedSettings(input);
+  return !failClosed && !prefilter && failsClosed(configurations);
+}
