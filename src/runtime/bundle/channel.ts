@@ -98,17 +98,22 @@ function shareOf(name: string): number {
   return hash % 100;
 }
 
-/** Stores a bundle. A damaged object of the same name is replaced. Rejects with `StoreError`. */
-export function storeBundle(store: BundleStore, { digest, bytes }: EncodedBundle): Promise<void> {
+/** Stores a bundle. A damaged object of the same name is replaced, and the result says so. Rejects with `StoreError`. */
+export function storeBundle(store: BundleStore, { digest, bytes }: EncodedBundle): Promise<{ isRepaired: boolean }> {
   return storeImmutable(store, bundleKey(digest), bytes);
 }
 
 /** The same for any object whose key says its content. */
-export async function storeImmutable(store: BundleStore, key: string, bytes: Uint8Array<ArrayBuffer>): Promise<void> {
-  if ((await store.putIfAbsent(key, bytes)).kind === 'stored') return;
+export async function storeImmutable(
+  store: BundleStore,
+  key: string,
+  bytes: Uint8Array<ArrayBuffer>,
+): Promise<{ isRepaired: boolean }> {
+  if ((await store.putIfAbsent(key, bytes)).kind === 'stored') return { isRepaired: false };
   const found = await store.get(key);
-  if (found.kind !== 'object' || (await digestOf(found.bytes)) === (await digestOf(bytes))) return;
-  await store.putIfMatch(key, bytes, found.etag);
+  if (found.kind !== 'object' || (await digestOf(found.bytes)) === (await digestOf(bytes)))
+    return { isRepaired: false };
+  return { isRepaired: (await store.putIfMatch(key, bytes, found.etag)).kind === 'stored' };
 }
 
 /** A channel as it was read. */

@@ -7,8 +7,9 @@ import { printResults, runSuite } from '#authoring/testing';
 import { isDefinition, withClasses, withDefaultHelp } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, plural } from '#engine/values';
+import { type Fleet, undeclaredClusters } from '#fleet/operations';
 import { ignoredFiles, type Project } from '#fleet/project';
-import { type EncodedBundle, encodeBundle } from '#runtime/bundle';
+import { type EncodedBundle, encodeBundle, StoreError } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 
 export interface BuiltBundle {
@@ -20,11 +21,12 @@ export interface BuiltBundle {
 
 /** Compiles and tests. Returns nothing when one of both fails, after it has said why. */
 export async function buildBundle(
-  project: Project,
+  fleet: Fleet,
   args: Arguments<'exclude' | 'kubernetes'>,
   say: (text: string) => void,
   io: Io,
 ): Promise<BuiltBundle | undefined> {
+  const { project } = fleet;
   const paths = args.paths.length > 0 ? args.paths : project.policies;
   const [exclude, kubernetes] = [args.texts('exclude'), args.text('kubernetes')];
   const files = await readManifests(paths, io, exclude);
@@ -39,7 +41,7 @@ export async function buildBundle(
       `${name}: warning: Git ignores this file, so a sync from another clone removes what it holds; \`git check-ignore -v\` shows the rule\n`,
     );
   const mayQuote = quotableIn([project.folder, ...paths]);
-  const faults = [...diagnostics, ...findTraps(documents), ...fleetSlips(documents, project.clusters)];
+  const faults = [...diagnostics, ...findTraps(documents), ...fleetSlips(documents, await allClusters(fleet))];
   printDiagnostics(
     faults.map((one) => (one.span && !mayQuote(spanToFilePosition(one.span).file) ? withoutQuotes(one) : one)),
     io,
@@ -61,6 +63,15 @@ export async function buildBundle(
   const published = asPublished(project, compiled, objects);
   const emptyParams = faults.filter(({ code }) => code === switchedOff.code).map(({ message }) => message);
   return { compiled: published, bundle: await encodeBundle({ compiled: published, source }), emptyParams };
+}
+
+/** Returns the settings of the declared clusters, and of those of `connect`. The move reports a store that fails. */
+async function allClusters(fleet: Fleet): Promise<Project['clusters']> {
+  const connected = await undeclaredClusters(fleet).catch((error: unknown) => {
+    if (!(error instanceof StoreError)) throw error;
+    return {};
+  });
+  return { ...connected, ...fleet.project.clusters };
 }
 
 /** Adds to the policies what a bundle of this project has besides. `objects` are those of the policies' files. */

@@ -55,7 +55,7 @@ export const publishVerb: Verb = defineVerb({
     const say = args.text('output') === 'json' ? io.err : io.out;
 
     const given = await readGivenBundle(fleet, args, say, io);
-    const bundle = given ?? (await buildBundle(project, args, say, io))?.bundle;
+    const bundle = given ?? (await buildBundle(fleet, args, say, io))?.bundle;
     if (!bundle) return 1;
 
     const overrides = { allowRemoval: args.given('allow-any-loss'), allowFailing: args.given('allow-failing') };

@@ -55,7 +55,7 @@ export const sync: Verb = defineVerb({
     if (args.given('refresh')) return refresh(opened, args, io);
 
     const say = (args.text('output') ?? 'text') === 'text' ? io.out : io.err;
-    const built = await buildBundle(opened.project, args, say, io);
+    const built = await buildBundle(opened, args, say, io);
     if (!built) return 1;
     const { emptyParams, ...policies } = built;
     const run = (fleet: Fleet): Promise<ExitCode> =>

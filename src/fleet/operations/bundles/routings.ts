@@ -118,8 +118,8 @@ export function changesSeveralEntries(
   return new Set(phases).size < phases.length;
 }
 
-export function storeRouting(store: BundleStore, { id, routing }: MadeRouting): Promise<void> {
-  return storeImmutable(store, routingKey(id), gzip(encode(routing)));
+export async function storeRouting(store: BundleStore, { id, routing }: MadeRouting): Promise<void> {
+  await storeImmutable(store, routingKey(id), gzip(encode(routing)));
 }
 
 /** Fetches a routing, and verifies it against its id. Rejects with `StoreError` or `BundleError`. */

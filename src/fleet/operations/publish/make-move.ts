@@ -5,7 +5,7 @@
  */
 
 import { InputError } from '#engine/diagnostics';
-import { channelKey, isName, readChannel, StoreError } from '#runtime/bundle';
+import { channelKey, isName, readChannel } from '#runtime/bundle';
 import { askFunction, refuseOlderFunction } from '../documents/deployed.ts';
 import { Overtaken, withLease } from '../documents/lease.ts';
 import { type Fleet, requireSigner } from '../fleet.ts';
@@ -16,7 +16,7 @@ import { GUARDS, guardStops } from './guards.ts';
 import { type Intent, wayOf } from './intent.ts';
 import { applyMove, type MovePlan, planMove } from './move.ts';
 import { refuseStaleCandidate } from './trial.ts';
-import { unusedChannelWarning } from './unused-channel.ts';
+import { guardUnusedChannel } from './unused-channel.ts';
 
 export interface MoveOptions {
   readonly isDryRun?: boolean;
@@ -65,11 +65,7 @@ async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions):
 
   for (const warning of plan.warnings) warn?.(warning);
 
-  // This is only a hint, so a read that fails must not stop the move.
-  const unusedChannel = await unusedChannelWarning(fleet, plan).catch((error: unknown) => {
-    if (error instanceof StoreError) return undefined;
-    throw error;
-  });
+  const unusedChannel = await guardUnusedChannel(fleet, plan);
   if (unusedChannel) warn?.(unusedChannel);
   if (isDryRun) return plan;
 

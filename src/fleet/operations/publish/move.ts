@@ -3,6 +3,7 @@
  * `planMove` runs the guards for its policies. One write then changes what all clusters of the channel run.
  */
 
+import { shortDigest } from '#authoring/output';
 import { allPolicies } from '#engine/policy';
 import type { CheckoutOrigin } from '#fleet/project';
 import {
@@ -179,7 +180,9 @@ export async function applyMove(fleet: Fleet, { intent, found, channel, isUnchan
   if (intent.kind === 'publish') {
     // Also when the channel does not move: the bundle may have been lost or damaged.
     fleet.progress(`uploading ${intent.bundle.bytes.byteLength} bytes`);
-    await storeBundle(store, intent.bundle);
+    const { isRepaired } = await storeBundle(store, intent.bundle);
+    if (isRepaired)
+      fleet.notify(`the bundle ${shortDigest(intent.bundle.digest)} was damaged in the store, and is replaced`);
     // Read it back, so that the channel never names a bundle that cannot be loaded.
     await fetchBundle(store, intent.bundle.digest);
     await noteBundleOrigin(store, intent.channel, intent.bundle.digest, intent.isFromFile === true);
