@@ -12,8 +12,12 @@ export interface ClusterClient extends ClusterLister {
   readonly pages?: ((query: Query) => AsyncIterable<readonly JsonObject[]>) | undefined;
   /** Those of the objects that exist. */
   get(references: readonly ObjectReference[]): Promise<readonly JsonObject[]>;
-  /** Server-side apply, in order. Fields that others have added to an object are removed in the same step. A `resourceVersion` is a precondition. */
-  apply(objects: readonly JsonObject[]): Promise<void>;
+  /**
+   * Server-side apply, in order. Fields that others have added to an object are removed in the same step.
+   * A `resourceVersion` is a precondition.
+   * `existing` saves a read if the caller has just made it: those of the objects that exist, with their `managedFields`.
+   */
+  apply(objects: readonly JsonObject[], existing?: readonly JsonObject[]): Promise<void>;
   /** Tries `apply` as a server-side dry run. Rejects with the code `forbidden` if RBAC refuses it, and for no other reason. */
   checkRights(objects: readonly JsonObject[]): Promise<void>;
   /** Objects that do not exist are passed over. */

@@ -18,11 +18,12 @@ export interface ClusterInfo {
 /** Asks the cluster of a context. Throws `InputError`. */
 export async function clusterInfo(io: ClientIo, context: string): Promise<ClusterInfo> {
   // A Pod has no kubeconfig.
-  const config =
-    context === '' ? null : parseJson(await kubectl(io, context, ['config', 'view', '--minify', '--output=json']));
+  const [config, versions] = await Promise.all([
+    context === '' ? null : kubectl(io, context, ['config', 'view', '--minify', '--output=json']).then(parseJson),
+    kubectl(io, context, ['version', '--output=json']).then(parseJson),
+  ]);
   const [first] = listAt(config, 'clusters');
   const server = stringAt(first, 'cluster', 'server');
-  const versions = parseJson(await kubectl(io, context, ['version', '--output=json']));
   const shown = objectAt(versions, 'serverVersion');
   const version = stringAt(shown, 'gitVersion');
   // A kubectl before 1.33 leaves out the fields that it does not know.

@@ -40,11 +40,11 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
     credentials: (namespace, account) => readContextCredentials(io, context, namespace, account),
     delete: async (references) =>
       void (await write(io, context, ['delete', '--ignore-not-found'], references.map(stubOf))),
-    async apply(objects) {
+    async apply(objects, known) {
       const versions = new Map(
         objects.map((one) => [objectReferenceText(one), stringAt(one, 'metadata', 'resourceVersion')]),
       );
-      const present = await get(objects.map(referenceOf));
+      const present = known ?? (await get(objects.map(referenceOf)));
       const manager = managerFor(present);
 
       for (const existing of present) {

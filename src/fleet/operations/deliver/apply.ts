@@ -8,7 +8,7 @@
  * 5. Remove what is no longer needed.
  */
 
-import { type ObjectReference, referenceOf } from '#cluster-client';
+import { type ObjectReference, objectReferenceText, referenceOf, referenceText } from '#cluster-client';
 import { isParamWatch, mayDenyFirstConfiguration } from '#compiler/native';
 import type { Cluster } from '#runtime/bundle';
 import { changeLines } from '../diff/diff.ts';
@@ -16,7 +16,7 @@ import { RENEW_CREDENTIALS } from '../diff/settings.ts';
 import { isExpired } from '../documents/channels.ts';
 import type { Fleet } from '../fleet.ts';
 import { configurationAsJson, installedIn, isVacated, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
-import { changesFor, joinReferences, refuseForeign } from '../objects/objects.ts';
+import { indexObjects, joinReferences, objectChanges, refuseForeign } from '../objects/objects.ts';
 import { retryWhileDenied } from '../objects/suspend.ts';
 import { awaitServing, type ProbeFailure, probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { explainProbeFailure } from '../observe/probe-cause.ts';
@@ -241,7 +241,8 @@ async function applyAdmission(fleet: Fleet, { connection, present, changes }: Pl
 
   // Mutations run twice until the vacated configuration is gone, so nothing comes between these two steps.
   const vacated = webhooks.prune.filter((reference) => isVacated(reference, connection.mutateFirst));
-  await client.apply(webhooks.apply);
+  const existing = webhooks.apply.flatMap((object) => present.objects?.get(objectReferenceText(object)) ?? []);
+  await client.apply(webhooks.apply, existing);
   await client.delete(vacated);
 
   if (!isBlocked) await applyNative(fleet, client, native.apply);
@@ -260,14 +261,16 @@ function nativeReferences({ nativeCopies }: Plan): readonly ObjectReference[] {
  * Proves that the API server reaches the function with the new address, token and routing, before any real request
  * depends on them.
  */
-const preflight: Verify = async (fleet, { connection, address, served }) => {
+const preflight: Verify = async (fleet, { connection, address, served, present }) => {
   const client = fleet.cluster(connection.context);
-  // Through `changesFor`, so that a foreign configuration of this name is not replaced.
-  const { apply, foreign } = await changesFor(client, [
-    configurationAsJson(preflightConfiguration(address, connection)),
-  ]);
+  // A configuration of this name may be foreign, or left by a killed sync. An earlier preflight may have deleted it.
+  const existing = present.objects?.has(referenceText(PREFLIGHT_REFERENCE))
+    ? await client.get([PREFLIGHT_REFERENCE])
+    : [];
+  const wanted = configurationAsJson(preflightConfiguration(address, connection));
+  const { apply, foreign } = objectChanges(indexObjects(existing), [wanted]);
   refuseForeign(foreign);
-  await client.apply(apply);
+  await client.apply(apply, existing);
   if (connection.sourceRanges) await fleet.sleep(SETTLE_MS);
 
   const failure = await awaitServing(fleet, () => probeCluster(client, 'preflight'), served);

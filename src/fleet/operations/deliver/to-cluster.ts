@@ -1,9 +1,12 @@
 /** The delivery of a direct sync, which applies the objects itself. */
 
+import type { ClusterClient } from '#cluster-client';
+import type { Fleet } from '../fleet.ts';
 import { chooseSyncDefaults } from '../plan/defaults.ts';
 import { inspectCluster, refuseUndeliverable } from '../plan/in-cluster.ts';
 import { readRenderInput } from '../plan/input.ts';
 import { observeWithAccess } from '../plan/observation.ts';
+import { withOneListing } from '../plan/one-listing.ts';
 import { requireSwitchRights } from '../plan/present.ts';
 import { refuseRestoredStore } from '../plan/restored-store.ts';
 import { applyPlan } from './apply.ts';
@@ -11,7 +14,8 @@ import type { Delivery, DeliveryResult } from './delivery.ts';
 
 export const TO_CLUSTER: Delivery<DeliveryResult> = {
   async observe(fleet, asked, before, channel) {
-    const known = await observeWithAccess(fleet, asked, before, { checksOwner: true });
+    const client = withOneListing(fleet.cluster(asked.settings.context ?? asked.name));
+    const known = await observeWithAccess(readingWith(client, fleet), asked, before, { checksOwner: true });
 
     // The former owner knows the token in use, and would still take the cluster for its own.
     const needsNewToken = known.isTakenOver && asked.credentials.kind === 'derived';
@@ -23,10 +27,11 @@ export const TO_CLUSTER: Delivery<DeliveryResult> = {
       chooseSyncDefaults,
     );
     if (!known.isTakenOver) await refuseRestoredStore(fleet, input, known.observed.installed);
-    return { input, present: { document: before }, advice: [], isComplete: false };
+    return { input, present: { document: before }, advice: [], client, isComplete: false };
   },
 
-  inspect: (fleet, basis, target) => inspectCluster(fleet, basis, target, { withAdmission: true }),
+  inspect: (fleet, basis, target) =>
+    inspectCluster(readingWith(basis.client, fleet), basis, target, { withAdmission: true }),
 
   async check(fleet, plan) {
     await refuseUndeliverable(fleet, plan);
@@ -36,3 +41,7 @@ export const TO_CLUSTER: Delivery<DeliveryResult> = {
 
   deliver: applyPlan,
 };
+
+function readingWith(client: ClusterClient | undefined, fleet: Fleet): Fleet {
+  return client ? { ...fleet, cluster: () => client } : fleet;
+}

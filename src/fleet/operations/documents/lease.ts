@@ -177,9 +177,9 @@ async function acquire(fleet: Fleet, lease: LeaseHandle, isUrgent: boolean): Pro
 function fenced(fleet: Fleet, { require: requireLease, keepUp }: LeaseHandle): Fleet {
   const { store } = fleet;
   const checked =
-    <Item>(write: (items: readonly Item[]) => Promise<void>) =>
-    async (items: readonly Item[]): Promise<void> => {
-      if (items.length > 0) await requireLease().then(() => write(items));
+    <Item, Rest extends unknown[]>(write: (items: readonly Item[], ...rest: Rest) => Promise<void>) =>
+    async (items: readonly Item[], ...rest: Rest): Promise<void> => {
+      if (items.length > 0) await requireLease().then(() => write(items, ...rest));
     };
   return {
     ...fleet,

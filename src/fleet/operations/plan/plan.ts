@@ -3,6 +3,7 @@
  * the parts in this folder, none of which writes anything.
  */
 
+import type { ClusterClient } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import { hasAccess } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
@@ -16,6 +17,8 @@ export interface PlanBasis {
   readonly present: PresentState;
   /** Warnings that `render` cannot give, because they need a look at the cluster or the folder. */
   readonly advice: readonly Diagnostic[];
+  /** The client that has observed the cluster, if the further reads of this plan should use it too. */
+  readonly client?: ClusterClient;
   /** Whether `present` has all that the comparison needs. Most of that can be read only after a first rendering. */
   readonly isComplete: boolean;
 }
