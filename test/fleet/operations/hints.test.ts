@@ -64,7 +64,7 @@ it('a project with `branch` is sent to its workflow, which has the exported file
   const fleet = { project, store: memoryStore() };
 
   expect(await firstClusterFix(fleet)).toBe("the workflow's action `sync` adds those of postern.yaml");
-  expect(await syncFix(fleet, [], { isRolledBack: true })).toBe(
+  expect(await syncFix(fleet, [], { keepsChannel: true })).toBe(
     "run the workflow's action `sync` with the input `no-publish`",
   );
   expect(publishCommand(project, '--dry-run')).toBe('`postern sync --dry-run`');

@@ -241,7 +241,9 @@ async function applyAdmission(fleet: Fleet, { connection, present, changes }: Pl
 
   // Mutations run twice until the vacated configuration is gone, so nothing comes between these two steps.
   const vacated = webhooks.prune.filter((reference) => isVacated(reference, connection.mutateFirst));
-  const existing = webhooks.apply.flatMap((object) => present.objects?.get(objectReferenceText(object)) ?? []);
+  const existing = webhooks.apply
+    .map((object) => present.objects?.get(objectReferenceText(object)))
+    .filter((object) => object !== undefined);
   await client.apply(webhooks.apply, existing);
   await client.delete(vacated);
 

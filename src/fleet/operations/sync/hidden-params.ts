@@ -130,7 +130,9 @@ async function readParams(
     if (!snapshot) return undefined;
 
     const need = paramNeedOf(scope);
-    const fact = answerFrom(snapshot, { namespaces: [], params: [need], access: [] }).params.get(need.key);
+    const fact = answerFrom(snapshot, { kind: 'needs', namespaces: [], params: [need], access: [] }).params.get(
+      need.key,
+    );
     return fact?.kind === 'found' ? fact.value : [];
   } catch (error) {
     if (error instanceof InputError || error instanceof FactError || error instanceof BundleError) return undefined;

@@ -1,0 +1,37 @@
+/** What `publish` says about the store and about the clusters of `connect`. */
+import { expect, it } from 'vitest';
+import { buildBundle } from '#apps/cli/fleet/build-bundle.ts';
+import { makeMove } from '#fleet/operations';
+import { bundleKey, toBytes } from '#runtime/bundle';
+import { createWorld } from '../../../fleet/operations/world.ts';
+import { testIo } from '../../../support/fake-io.ts';
+import { build, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
+
+it.each([
+  ['is damaged', true, [expect.stringMatching(/^the bundle sha256-\w+ was damaged in the store, and is replaced$/)]],
+  ['is whole', false, []],
+])('a publish of the same policies says what it did if their bundle %s', async (_, isDamaged, expected) => {
+  const world = await createWorld();
+  const { bundle } = await build([policy('maps')]);
+  await world.move({ kind: 'publish', bundle });
+  const key = bundleKey(bundle.digest);
+  if (isDamaged) await world.bucket.putIfMatch(key, toBytes('garbage'), (await world.bucket.get(key)).etag);
+
+  const notes = [];
+  await makeMove(world.fleet({ notify: (text) => notes.push(text) }), { kind: 'publish', channel: 'stable', bundle });
+  expect(notes).toEqual(expected);
+});
+
+it.each([
+  ['env!=prod', false],
+  ['env=dev', true],
+])('beside a cluster of `connect` without labels, `%s` selects no cluster: %s', async (clusters, warns) => {
+  const world = await createWorld({ prod: { labels: { env: 'prod' } } });
+  await world.publish([policy('maps')]);
+  await world.connect('staging');
+  const io = testIo(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: policy('maps', NOT_BAD, { clusters }) }));
+
+  const args = { paths: ['-'], texts: () => [], text: () => undefined };
+  expect(await buildBundle(world.fleet(), args, io.out, io)).toBeDefined();
+  expect(io.errors().includes('selects no cluster')).toBe(warns);
+});
