@@ -4,8 +4,8 @@
  * 1. Write the store and the facts.
  * 2. Probe through a temporary webhook.
  * 3. Apply the webhooks, and then the native policies.
- * 4. Probe through the real webhooks, and read them back.
- * 5. Remove what is no longer needed.
+ * 4. Probe through the real webhooks.
+ * 5. Remove what is no longer needed, and read the webhooks back.
  */
 
 import { type ObjectReference, objectReferenceText, referenceOf, referenceText } from '#cluster-client';
