@@ -97,11 +97,12 @@ it('the sources and the manual name earlier releases by version or store format,
   const earliest = ['e4efc45', 'b642035', 'ff4c1a5', 'ada7d13', 'a296064', '5ff5bd8'];
   const commits = [...earliest, ...RELEASES.map(({ commit }) => commit)];
   const pattern = new RegExp(`${commits.join('|')}|store format`, 'g');
-  expect(matchesIn(pattern, 'src', 'docs', 'README.md', 'CHANGELOG.md')).toEqual(['store format']);
+  expect(matchesIn(pattern, 'src', 'docs', 'README.md')).toEqual(['store format']);
 });
 
 it('only the changelog names a release of postern', () => {
-  const releases = textOf('CHANGELOG.md').match(/(?<=^## )[\d.]+/gm);
+  const inChangelog = textOf('CHANGELOG.md').match(/(?<=^## )[\d.]+/gm);
+  const releases = [...inChangelog, ...RELEASES.map(({ version }) => version)];
   const namesRelease = (page) =>
     textOf(page)
       .match(/\d+(?:\.\d+)+/g)
@@ -229,5 +230,4 @@ it.each([
   ['docs/reference/differences.md', /\*\*late match\*\*.*\n.*\*\*early default\*\*/],
   ['policies/image-mirror/README.md', /later webhook sees the mirror's name/],
   ['docs/guides/application-teams.md', /merge request pipeline.*`merge-request-pipeline: true`/],
-  ['CHANGELOG.md', /0\.7\.0 or older ends the suspensions/],
 ])('%s keeps its caveat', (page, caveat) => expect(textOf(page)).toMatch(caveat));

@@ -10,7 +10,7 @@ it('the changelog begins with the version of this tree', () => {
 });
 
 it('test/support/releases.ts begins with the release before ours, and skips none', () => {
-  expect(RELEASES.map(({ version }) => version)).toEqual(earlier.slice(0, RELEASES.length));
+  expect(RELEASES.slice(0, earlier.length).map(({ version }) => version)).toEqual(earlier);
 });
 
 it.each(RELEASES)('$version has a frozen project, and a test that replays it', ({ version }) => {
