@@ -7,10 +7,10 @@ const INTRODUCTION = `# Shipped policies
 
 These policies come with postern. \`postern add <policy>\` copies one into your project, and \`postern catalog\` searches them. Before you enforce a policy, read its README: that has the settings, the names of the checks, the ways around the policy, and ready exceptions for operators that the policy would stop.
 
-- **A validating policy begins with warnings,** which also go to the audit log. \`postern add <policy> --enforce\` makes it deny, by merging \`deny.yaml.off\` into its binding. The binding keeps its name, so a denial is not repeated as a warning. A mutating policy changes objects from the start, and never overwrites what an author has set.
+- **A validating policy begins with warnings,** which also go to the audit log. \`postern add <policy> --enforce\` makes it deny, by merging \`deny.yaml.off\` into its binding. The binding keeps its name, so a denial is not repeated as a warning. A mutating policy changes objects from the start. Most only fill in what an author has left out, but \`image-mirror\` and \`image-pinning\` rewrite the image.
 - **A rule for Pods only warns about their workload,** such as a Deployment, unless you [deny workloads too](../guides/exceptions.md#deny-workloads-too).
 - **Existing objects keep working.** An update passes if it does not touch what the policy is about. [A restore from a backup](../guides/exceptions.md#restore-a-backup) creates objects anew, so the policy checks them.
-- **Settings are in \`params.yaml\`,** a ConfigMap in \`kube-system\`, where only administrators can change it.
+- **Settings are in \`params.yaml\`,** which postern publishes together with the policy. Do not apply that file to a cluster, unless you run the policy natively.
 - **\`postern add --update\` brings fixes to your copies,** and [keeps your edits](../operate/upgrade.md#update-shipped-policies).
 
 Each policy has its category, severity and [controls of standards](../guides/standards.md) as annotations, for your own reports. The controls are model-labelled, and CIS numbers are those of the CIS Kubernetes Benchmark 1.12.
