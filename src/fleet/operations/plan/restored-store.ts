@@ -3,8 +3,10 @@
  * that was stored after the backup, and its channel may have lost a promotion with it.
  */
 import { InputError } from '#engine/diagnostics';
-import { urlRoutingOf } from '#runtime/bundle';
+import { readChannel, urlRoutingOf } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
+import { revisionIfKept } from '../documents/channels.ts';
+import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, lastDeliveryOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
@@ -33,7 +35,7 @@ export async function refuseRestoredStore(
 
   const known = [applied, ...(before.routings ?? []).map(urlRoutingOf)];
   for (const routing of installed.routings) {
-    if (routing === undefined || known.includes(routing) || (await unlessLost(fleet.archive.routing(routing))))
+    if (routing === undefined || known.includes(routing) || (await isFromThePast(fleet, routing, channelName)))
       continue;
 
     const sync = syncCommand(
@@ -46,6 +48,34 @@ export async function refuseRestoredStore(
       `its webhooks are newer than the store, as after a restore of the bucket, so the channel ${channelName} may have lost policies, and the cluster was left alone. Publish to that channel what it ran last, and then run ${sync} (${GUIDE})`,
     );
   }
+}
+
+/**
+ * Whether the store had a routing before, as it has that of a cluster which was restored from its own backup.
+ *
+ * Equal webhooks share a routing, so a sync of another cluster can store a lost one again. That cluster then has it for
+ * a bundle that this channel has never had.
+ */
+async function isFromThePast({ archive, store }: Fleet, routing: string, channelName: string): Promise<boolean> {
+  if (!(await unlessLost(archive.routing(routing)))) return false;
+
+  const { clusters } = await readClusters(store);
+  const pins = [...clusters.values()].flatMap(({ routings = [] }) => routings);
+  const bundles = pins.filter((pin) => urlRoutingOf(pin) === routing).map(({ digest }) => digest);
+  return bundles.length === 0 || hasHadBundle(store, channelName, bundles);
+}
+
+const MOST_REVISIONS = 100;
+
+/** Whether a channel has lately had one of these bundles, also as a candidate. In doubt it has. */
+async function hasHadBundle(store: Fleet['store'], name: string, digests: readonly string[]): Promise<boolean> {
+  const newest = (await readChannel(store, name))?.channel.revision ?? 0;
+  for (let revision = newest; revision > Math.max(0, newest - MOST_REVISIONS); revision--) {
+    const channel = await revisionIfKept(store, name, revision);
+    if (!channel || digests.some((digest) => digest === channel.digest || digest === channel.candidate?.digest))
+      return true;
+  }
+  return false;
 }
 
 /** Whether the sync makes closed webhooks fail open, which is a way out of an outage. */

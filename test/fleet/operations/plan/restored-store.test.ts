@@ -8,7 +8,7 @@ import { createWorld } from '../world.ts';
 const OLD = [policy('maps')];
 const NEW = [...OLD, policy('secrets', NOT_BAD, { resources: ['secrets'] })];
 const LEFT_ALONE = expect.stringMatching(
-  /newer than the store.*`postern sync --no-publish --allow-any-loss`.*recovery\.md/,
+  /newer than the store.*`postern sync .*--no-publish --allow-any-loss`.*recovery\.md/,
 );
 const PLAIN = { allowRemoval: false };
 
