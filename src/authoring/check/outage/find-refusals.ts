@@ -2,6 +2,7 @@
  * Finds the requests that the function admits, but that the generated webhooks would refuse while the function does not
  * answer. It is the usual judge, with the webhooks that fail closed in place of the policies.
  */
+import { setImmediate } from 'node:timers/promises';
 import type { Io } from '#authoring/output';
 import {
   configurationsOf,
@@ -77,6 +78,8 @@ export async function findRefusals(
   let checked = 0;
   for await (const subject of targets.subjects()) {
     io.progress(`checked ${checked} objects`);
+    // Judging files awaits no I/O, so timers would never run.
+    await setImmediate();
     const { result, requests } = await judgeWithRequests(judges.bySynced, subject);
     const { name } = result;
     if (isSkipped(result)) {
