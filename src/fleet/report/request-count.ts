@@ -13,8 +13,8 @@ export interface RequestCount {
   readonly countsViolations?: true;
 }
 
-/** The stored records of one request can have times that differ by this much. */
-const REVIEW_MS = 100;
+/** The records of one request can have times that differ by this much, because it can call several webhooks at once. */
+const REVIEW_MS = 250;
 
 export function countRequests(violations: readonly Recorded[]): RequestCount {
   const counts = groupsOf(violations, requestKey).map(requestsForOneObject);
@@ -53,12 +53,30 @@ function requestsForOneObject(records: readonly Recorded[]): number | undefined 
 
   // One request fails a check once, so series that share a check have different requests, whenever they were.
   let running: typeof series = [];
+  let count = 0;
   for (const next of series) {
-    running = running.filter(({ time, last = time }) => Date.parse(last) + REVIEW_MS >= Date.parse(next.time));
-    if (running.some(({ checks }) => !checks.some((check) => next.checks.includes(check)))) return undefined;
-    running.push(next);
+    running = running.filter((earlier) => endOf(earlier) + REVIEW_MS >= Date.parse(next.time));
+    const withOtherChecks = running.filter(({ checks }) => !checks.some((check) => next.checks.includes(check)));
+
+    const [other, third] = withOtherChecks;
+    if (!other) {
+      running.push(next);
+      count += next.count;
+    } else if (!third && areOfSameRequests(other, next)) other.checks.push(...next.checks);
+    else return undefined;
   }
-  return sumOf(series);
+  return count;
+}
+
+/** Whether two webhooks have recorded the same requests: as many, and from and until almost the same time. */
+function areOfSameRequests(first: Recorded, second: Recorded): boolean {
+  const gaps = [Date.parse(first.time) - Date.parse(second.time), endOf(first) - endOf(second)];
+  return first.count === second.count && gaps.every((gap) => Math.abs(gap) <= REVIEW_MS);
+}
+
+/** The time of a record's last request, in milliseconds since the epoch. */
+function endOf({ time, last = time }: Recorded): number {
+  return Date.parse(last);
 }
 
 export function sumOf(records: readonly Pick<Violation, 'count'>[]): number {

@@ -17,6 +17,25 @@ const failing = (check, count, first, last = undefined, more = {}) => ({
 it.each([
   ['two checks, once', [failing('a', 1, 1), failing('b', 1, 1)], { count: 1 }],
   ['two checks, three times', [failing('a', 3, 1, 5), failing('b', 3, 1, 5)], { count: 3 }],
+  [
+    'two webhooks',
+    [failing('a', 1, 1), failing('b', 1, 1, undefined, { time: '2027-01-01T00:01:00.069Z' })],
+    { count: 1 },
+  ],
+  [
+    'two webhooks, and then another request',
+    [
+      failing('a', 1, 1),
+      ...[60, 120].map((ms) => failing('b', 1, 1, undefined, { time: new Date(Date.parse(at(1)) + ms).toISOString() })),
+    ],
+    { count: 2 },
+  ],
+  [
+    'two series that only begin together',
+    [failing('a', 2, 1, 5), failing('b', 2, 1, 3)],
+    { count: 4, countsViolations: true },
+  ],
+  ['two series of other lengths', [failing('a', 2, 1, 5), failing('b', 3, 1, 5)], { count: 5, countsViolations: true }],
   ['one check after the other', [failing('a', 2, 1, 2), failing('b', 1, 3)], { count: 3 }],
   ['one check with two messages', [failing('a', 2, 1, 5), failing('a', 1, 3)], { count: 3 }],
   ['two objects at one time', [failing('a', 1, 1), failing('b', 1, 1, undefined, { name: 'api' })], { count: 2 }],
