@@ -223,7 +223,9 @@ it('an outage admits what has an exception or was reverted, and status says when
   await world.move({ kind: 'rollback' });
   expect(await status()).toMatchObject({
     outage: {
-      summary: expect.stringMatching(/it also refuses by the earlier rules of maps, instead of the present ones$/),
+      summary: expect.stringMatching(
+        /^until the next sync, an outage refuses by the earlier rules of maps, instead of the present ones; admits the rest$/,
+      ),
     },
     fix: 'run `postern sync --no-publish`',
   });

@@ -226,11 +226,25 @@ const explain = (cluster, name = 'web') =>
   explainWorkload(fleet, { cluster, kind: 'Deployment', namespace: 'shop', name }, io);
 
 it.each([
-  ['eu', /The Pods that it would create.*endsWith/s, { containers: ['app'], images: ['app'] }],
-  ['us', /denied: no-latest: write a version\n\nThe object could not be fetched/, {}],
+  [
+    'eu',
+    {
+      results: [{ result: 'denied', findings: [{ policy: 'no-latest', dependent: 'Pod' }] }],
+      trace: expect.stringMatching(/The Pods that it would create.*endsWith/s),
+    },
+    { containers: ['app'], images: ['app'] },
+  ],
+  [
+    'us',
+    {
+      audited: ['denied: no-latest: write a version'],
+      problem: expect.stringContaining('The object could not be fetched'),
+    },
+    {},
+  ],
 ])('the console explains a workload in %s, and drafts its exception', async (cluster, story, narrowing) => {
-  const { explanation, draft } = await explain(cluster);
-  expect(explanation).toMatch(story);
+  const { draft, ...explanation } = await explain(cluster);
+  expect(explanation).toMatchObject(story);
   expect(parse(draft).spec).toEqual({
     policies: ['no-latest'],
     ...narrowing,

@@ -39,8 +39,7 @@ export async function saveAsTest(
   { view, kubernetes }: FleetSituation,
 ): Promise<SavedTest> {
   const [gap] = objects.flatMap(({ result, requests }) => gapsOf(result, requests));
-  if (gap !== undefined)
-    return { obstacle: `No test was saved, because it would expect a guess. First mend this: ${gap}` };
+  if (gap !== undefined) return { obstacle: `No test was saved, because this answer is not complete. ${gap}` };
 
   const { snapshot, kinds } = simulate(compiled, setup.objects);
   const { facts, access } = recordingAccess(assumedCluster({ ...snapshot, images }));

@@ -131,7 +131,7 @@ describe('the request of a violation', () => {
     expect(situation.oldObject).toBe(operation === 'UPDATE' ? situation.object : undefined);
     const { answer } = await createPlayer().play({ ...FIRST_SITUATION, ...situation });
     // Only an object that was fetched gets a verdict.
-    expect(answer.kind).toBe(/^(replicas|name):/.test(text) ? 'decided' : 'faulty');
+    expect(answer.kind).toBe(/^(replicas|name):/.test(text) ? 'judged' : 'faulty');
     expect(situation.view).toBe(violation.cluster);
   });
 

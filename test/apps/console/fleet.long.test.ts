@@ -24,7 +24,7 @@ it.each([
   ['prod-eu-central', 'registries', 'enforcing deny old-shop'],
   ['store-7', 'registries', 'pending deny'],
   ['store-7', 'node-ports', 'pending none, then deny'],
-  ['store-7', 'probes', 'pending warn, then none'],
+  ['store-7', 'probes', 'pending deny, then none'],
   ['store-12', 'registries', 'failing deny'],
   ['store-20', 'registries', 'not verified deny'],
 ])('%s, %s: %s', (name, policy, expected) => {
@@ -93,9 +93,10 @@ it('sums up over days and clusters', () => {
     { latest: seen, firstSeen: earlier.time, clusters: ['prod', 'dev'], count: 4 },
   ]);
   expect(byDay([seen, earlier, { ...seen, action: 'Warn' }], 2, Date.parse(seen.time))).toEqual([
-    { date: '2027-01-01', warned: 0, total: 2 },
-    { date: '2027-01-02', warned: 0, total: 0 },
-    { date: '2027-01-03', warned: 2, total: 4 },
+    { date: '2027-01-01', count: 2, refused: 2 },
+    { date: '2027-01-02', count: 0, refused: 0 },
+    // The warning and the denial are of the same two requests.
+    { date: '2027-01-03', count: 2, refused: 2 },
   ]);
 });
 

@@ -38,6 +38,6 @@ async function namespaceText(name: string, context: string, io: Io): Promise<str
       throw error;
     },
   );
-  if (found.length === 0) return '# The namespace could not be fetched, so it has no labels here.\n';
+  if (found.length === 0) return '# The namespace could not be fetched, so its labels are not known.\n';
   return writeYaml(found.map(({ object }) => ({ object, comments: [] })));
 }

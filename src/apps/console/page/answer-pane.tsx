@@ -223,6 +223,9 @@ function Policy({ policy, ...actions }: { readonly policy: PolicyView } & Action
             </button>
           )}
         </p>
+        {policy.effect === 'unchecked' && (
+          <p class="hint">These values hold only if the cluster has nothing more than this page.</p>
+        )}
         {policy.evaluations.map((evaluation) => (
           <Evaluation key={evaluation.title} evaluation={evaluation} {...actions} />
         ))}

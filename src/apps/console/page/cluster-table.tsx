@@ -84,8 +84,10 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
         {groups.length === 0 && <p class="hint">No cluster matches.</p>}
       </section>
       {outages.length > 0 && (
-        <section class="card overview outages">
-          <h3>In an outage</h3>
+        <section class="card outages">
+          <header>
+            <h2>In an outage</h2>
+          </header>
           <ul>
             {outages.map((line) => (
               <li key={line}>

@@ -189,7 +189,10 @@ function Playground({ first, isLinkDamaged }: Opening) {
 
 /** One value for each expression: a policy can be evaluated several times, for objects, bindings, params and passes. */
 function inlineValues(objects: readonly ObjectAnswer[]): readonly ExpressionView[] {
-  const policies = worstFirst(objects).flatMap(({ requests }) => requests.flatMap((request) => request.policies));
+  const policies = worstFirst(objects)
+    .flatMap(({ requests }) => requests.flatMap((request) => request.policies))
+    // The values of a policy that lacks a fact are guesses.
+    .filter(({ effect }) => effect !== 'unchecked');
   const byPlace = new Map<number, ExpressionView>();
   for (const expression of policies.flatMap(({ evaluations }) => evaluations.flatMap((one) => one.expressions))) {
     const at = expression.place?.from;
