@@ -23,6 +23,8 @@ export interface Settings {
   readonly isIsolated: boolean;
   /** The part of `dist/` that is built for it. A file that needs more fails. */
   readonly build: Build;
+  /** Whether a `postern` that it starts by `PATH` may run in a process that has run others (support/warm-commands). */
+  readonly hasWarmCommands: boolean;
   /** Whether it also runs in workerd. Without `POSTERN_TEST_ALL=1`, only the fast files do. */
   readonly runsInWorkerd: boolean;
   /** Whether `npm run test:cluster -- --kubernetes <version>` runs it. */
@@ -37,6 +39,7 @@ const DEFAULTS: Settings = {
   tier: 'fast',
   isIsolated: false,
   build: 'nothing',
+  hasWarmCommands: false,
   runsInWorkerd: false,
   runsOnEachVersion: false,
   hasPriority: false,
@@ -166,6 +169,14 @@ const ROWS: readonly (readonly [Partial<Settings>, patterns: readonly string[]])
 
   [{ tier: 'cluster', isIsolated: true, build: 'everything' }, ['cluster/**']],
   [{ tier: 'fast', isIsolated: false, build: 'nothing' }, ['cluster/equal/differences']],
+  [{ hasWarmCommands: true }, ['**/*.long', 'cluster/**']],
+  // These test the built command as a program, or are the journey of a platform in which each command is a new process.
+  [
+    { hasWarmCommands: false },
+    ['cluster/benchmarks', 'cluster/platforms/from-clone', 'cluster/production/*', 'dist/**', 'e2e/**'],
+  ],
+  // The login libraries of Google and Azure keep what they have read from the environment.
+  [{ hasWarmCommands: false }, ['cluster/cloud-stores/cloud-stores']],
   [{ runsOnEachVersion: true }, ['cluster/admission/native', 'cluster/admission/versions']],
   // It holds a sender, a store and ten instances of Lambda to bounds of a few seconds.
   [{ hasPriority: true }, ['cluster/equal/equal']],

@@ -20,7 +20,11 @@ const NODE = {
   testTimeout: 300_000,
   hookTimeout: 300_000,
   expect: PATIENT_POLL,
-  setupFiles: ['test/support/time-each-file.ts', 'test/support/remove-folders.ts'],
+  setupFiles: [
+    'test/support/time-each-file.ts',
+    'test/support/remove-folders.ts',
+    'test/support/warm-commands/use-pool.ts',
+  ],
   // With `CI`, a command that is slow on a busy machine would print lines of progress.
   env: { ...GO_SETTINGS, ...NO_METADATA_SERVICE, CI: '' },
   execArgv: TEST_PROCESS_FLAGS,
@@ -42,7 +46,11 @@ export default defineConfig({
   test: {
     // Some tests wait for a server or a timeout. With two more workers than cores, no core is idle meanwhile.
     maxWorkers: availableParallelism() + 2,
-    globalSetup: ['test/support/build-once.ts', 'test/support/short-lived-node.ts'],
+    globalSetup: [
+      'test/support/build-once.ts',
+      'test/support/short-lived-node.ts',
+      'test/support/warm-commands/pool.ts',
+    ],
     coverage: {
       provider: 'v8',
       include: ['src/**/*.ts'],

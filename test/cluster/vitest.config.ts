@@ -40,10 +40,12 @@ export default defineConfig({
       'test/cluster/harness/setup.ts',
       'test/cluster/harness/pool.ts',
       'test/support/short-lived-node.ts',
+      'test/support/warm-commands/pool.ts',
     ],
     setupFiles: [
       'test/support/time-each-file.ts',
       'test/support/remove-folders.ts',
+      'test/support/warm-commands/use-pool.ts',
       'test/cluster/harness/priority.ts',
     ],
     execArgv: TEST_PROCESS_FLAGS,

@@ -1,4 +1,4 @@
-/** The built command and server give what a release recorded. Each process starts at the time of the recording. */
+/** The built command and server give what a release recorded. Each command and server starts at the time of the recording. */
 import { execFile, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -7,13 +7,13 @@ import { request } from 'node:https';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parseDocument } from 'yaml';
 import { LAST_RELEASE } from '../support/releases.ts';
 import { NODE } from '../support/short-lived-node.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { SHIFTED_CLOCK, WARM_NODE } from '../support/warm-commands/request.ts';
 
 /** Each command of these is replayed. The recording of 0.8.0 has the most kinds of stored data. */
 const WHOLE_RECORDINGS = [LAST_RELEASE.version, '0.8.0'];
@@ -70,9 +70,9 @@ function withOldMode(project) {
 /**
  * Declares the tests of a release. `afterWrites` says which recorded reviews are allowed after its recorded writes, twenty days later.
  * `prepare` gets the copy of the fixture, and returns how to adapt recorded text to this run. With `keepsUrl`, postern.yaml keeps
- * the recorded URL, and the fixture's clock.mjs sends its calls to the port of this run. `more` declares further tests, which run after
+ * the recorded URL, and support/shifted-clock.mjs sends its calls to the port of this run. `more` declares further tests, which run after
  * the recorded writes. `afterInit` runs once the keys of this run exist. `adaptEnvironment` changes the variables of each process.
- * `correct` edits the recorded JSON of commands, by their lines, where the changelog says that it was wrong.
+ * `correct` edits the recorded JSON of commands, by their lines, and their exit codes, where the changelog says that they were wrong.
  * With `keepsOldMode`, the project turns off each of `failClosed`, `prefilter` and `mutateFirst` that it has not set.
  */
 export async function testRelease(
@@ -94,7 +94,7 @@ export async function testRelease(
   fs.cpSync(new URL(`fixtures/${release}`, import.meta.url), folder, { recursive: true });
   const moved = await prepare(folder);
   const recorded = JSON.parse(moved(read('recorded.json')));
-  correct?.(recorded.json);
+  correct?.(recorded.json, recorded.commands);
   const { written, reviews: requests } = JSON.parse(moved(read('reviews.json')));
   const reviews = requests.filter(({ isLater }) => !isLater).flatMap(callsOf);
   const recordedUrl = /^url: (.*)/m.exec(read('postern.yaml'))[1];
@@ -105,7 +105,7 @@ export async function testRelease(
       PATH: at('no-programs'),
       HOME: folder,
       AWS_EC2_METADATA_DISABLED: 'true',
-      NODE_OPTIONS: `--import ${pathToFileURL(at('clock.mjs'))}`,
+      NODE_OPTIONS: SHIFTED_CLOCK,
       CLOCK_SHIFT_MS: String(Date.parse(written) + days * 86_400_000 - Date.now()),
       ...(keepsUrl && {
         PORT_MAP: `${new URL(recordedUrl).port}:${running.port}`,
@@ -115,7 +115,7 @@ export async function testRelease(
 
   const node = (args, env = environment(), cwd = folder) =>
     new Promise((done) => {
-      execFile(NODE, args, { cwd, env }, (error, out, err) => done({ code: error?.code ?? 0, out, err }));
+      execFile(WARM_NODE, args, { cwd, env }, (error, out, err) => done({ code: error?.code ?? 0, out, err }));
     });
 
   // Only a comparison was recorded with a kubectl.

@@ -15,5 +15,10 @@ function more(release) {
   testNames(release);
 }
 
+/** No sync can close this export, so an outage refuses nothing there. That release judged it as closed. */
+function correct(_, commands) {
+  commands.find(([line]) => line.endsWith('--outage'))[1] = 0;
+}
+
 const afterWrites = { suspended: false, compliant: true, 'excepted in every namespace': true };
-await testRelease('0.16.0', afterWrites, { keepsUrl: true, afterInit, more });
+await testRelease('0.16.0', afterWrites, { keepsUrl: true, afterInit, more, correct });

@@ -11,10 +11,16 @@ import { timedBuild } from '../../support/times.ts';
 
 const run = promisify(execFile);
 
+const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'postern', 'releases');
+
+/** Where the release is, once it is built. */
+export function releaseFolder(commit: string): string {
+  return join(cache, commit);
+}
+
 /** The path of its command. `undefined` when the clone lacks the commit: the caller skips its tests. A failed build rejects. */
 export async function oldRelease(commit: string): Promise<string | undefined> {
-  const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'postern', 'releases');
-  const command = join(cache, commit, 'dist/postern.mjs');
+  const command = join(releaseFolder(commit), 'dist/postern.mjs');
   if (existsSync(command)) return command;
   if (!(await run('git', ['cat-file', '-e', `${commit}^{commit}`]).catch(() => undefined)))
     return missing(`the commit ${commit}: fetch the whole history`);
@@ -27,7 +33,7 @@ export async function oldRelease(commit: string): Promise<string | undefined> {
     await timedBuild(`postern ${commit}`, () => run(process.execPath, ['scripts/build.mjs'], { cwd: folder }));
     await Promise.all(['node_modules', 'source.tar'].map((name) => rm(join(folder, name))));
     // The folder gets its name last, so an interrupted or parallel build is never used.
-    await rename(folder, join(cache, commit));
+    await rename(folder, releaseFolder(commit));
   } catch (error) {
     await rm(folder, { recursive: true, force: true });
     if (!existsSync(command)) throw error;

@@ -3,7 +3,6 @@ import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { oldRelease } from '../../cluster/harness/old-release.ts';
 import { LAST_RELEASE } from '../../support/releases.ts';
-import { NODE } from '../../support/short-lived-node.ts';
 
 export const VERSION = LAST_RELEASE.version;
 
@@ -24,7 +23,7 @@ const CLOUDS = {
 export function run(command, line, cwd, variables = {}) {
   const env = { PATH: process.env.PATH, HOME: cwd, ...CLOUDS, ...variables };
   return new Promise((done) => {
-    execFile(NODE, [command, ...line.split(' ')], { cwd, env, maxBuffer: 2 ** 26 }, (error, out, err) =>
+    execFile('node', [command, ...line.split(' ')], { cwd, env, maxBuffer: 2 ** 26 }, (error, out, err) =>
       done({ code: error?.code ?? 0, out, err }),
     );
   });
