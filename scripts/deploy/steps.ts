@@ -18,7 +18,7 @@ import {
 } from './project.ts';
 import { CommandFailed, type Shell } from './shell.ts';
 import { awaitAddress, describePendingAddress, isAddressPending, NotReady } from './waiting.ts';
-import { hasUnseenCluster, refuseFacts, UNSEEN_CLUSTER, writeWebhooks } from './webhooks-file.ts';
+import { hasUnseenCluster, needFacts, refuseFacts, UNSEEN_CLUSTER, writeWebhooks } from './webhooks-file.ts';
 
 /** The addresses that the clouds hand out. Any other `url` is the user's own, and stays. */
 const GENERATED_URL = /\.(?:workers\.dev|on\.aws)$/;
@@ -69,7 +69,7 @@ export async function deploy(request: Request, shell: Shell, io: Io): Promise<vo
   }
 
   try {
-    if (reachesClusters) await sync(request, shell);
+    if (reachesClusters) await sync(request, shell, io);
     else await writeWebhooks(shell, io);
   } catch (error) {
     if (error instanceof CommandFailed && url && url === deployedUrl && (await isAddressPending(url)))
@@ -118,9 +118,21 @@ async function openCloud({ isLambda, context, project }: Request, shell: Shell, 
   return cloud;
 }
 
-async function sync({ context }: Request, shell: Shell): Promise<void> {
+async function sync({ context, policies }: Request, shell: Shell, io: Io): Promise<void> {
   if (context && !shell.isDryRun) await declareCluster(await loadProject(PROJECT_FOLDER), context);
+  if (!shell.isDryRun) await acceptSnapshots(await loadProject(PROJECT_FOLDER), policies, io);
   shell.change(['postern', 'sync', '--project', PROJECT_FOLDER]);
+}
+
+/**
+ * Writes `facts: snapshot` where the policies need facts and the project has no live ones. The function is deployed by
+ * now, so the sync should not stop for want of a sender. It then says when refusals begin.
+ */
+async function acceptSnapshots(project: Project, policies: readonly string[], io: Io): Promise<void> {
+  if (project.sealingKey !== undefined || !(await needFacts(policies, io))) return;
+
+  for (const [name, { facts }] of Object.entries(project.clusters))
+    if (facts === undefined) await declareFields(await loadProject(PROJECT_FOLDER), name, { facts: 'snapshot' });
 }
 
 async function declareCluster(project: Project, context: string): Promise<void> {

@@ -23,11 +23,16 @@ export function hasUnseenCluster({ clusters }: Project): boolean {
   return Object.hasOwn(clusters, UNSEEN_CLUSTER) && clusters[UNSEEN_CLUSTER]?.context === undefined;
 }
 
+/** Whether the policies in these files and folders need facts of a cluster. */
+export async function needFacts(policies: readonly string[], io: Io): Promise<boolean> {
+  const { compiled } = await compileSources(await readManifests(policies, io), undefined, false);
+  const routing = compiled && makeRouting(compiled, [], { labels: {}, splitsVersions: true }).routing;
+  return routing !== undefined && !isEmptyScope(routing.facts);
+}
+
 /** Without a cluster, nothing can send the facts, so the webhooks would wait for ever. Throws `InputError`. */
 export async function refuseFacts(policies: readonly string[], io: Io): Promise<void> {
-  const { compiled } = await compileSources(await readManifests(policies, io), undefined, false);
-  if (compiled && !isEmptyScope(makeRouting(compiled, [], { labels: {}, splitsVersions: true }).routing.facts))
-    throw new InputError(`nothing was changed, because the policies ${NEED_FACTS}`);
+  if (await needFacts(policies, io)) throw new InputError(`nothing was changed, because the policies ${NEED_FACTS}`);
 }
 
 /** Publishes too. `sync --out` needs no cluster, but leaves the token out of its files. Throws `InputError` or `CommandFailed`. */

@@ -42,7 +42,7 @@ import { orderChecks } from './order-checks.ts';
 import { registryChecks, reportedRegistryChecks, rootChecks } from './registry-checks.ts';
 import { reportedSenderChecks, senderChecks } from './sender-checks.ts';
 import { leakedKeyFindings, signingKeyFindings } from './signing-keys.ts';
-import { snapshotChecks } from './snapshot-checks.ts';
+import { snapshotChecks, unrenewedCheck } from './snapshot-checks.ts';
 import { verifyStore } from './verify.ts';
 
 /** The name of the check that passes only for a cluster that is enforcing. Users' scripts look for it. */
@@ -189,6 +189,7 @@ async function clusterChecks(
     ...suspensionLines([[name, cluster]], fleet.now()).map((text) => warningCheck('suspension', text)),
     ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', formatShortWarning(warning))),
     ...(olderPods ? [warningCheck('version', olderPods)] : []),
+    ...(health.lacksSender && !unmet.some(({ type }) => type === 'facts') ? [unrenewedCheck(name)] : []),
     ...snapshotChecks(state.observed),
     ...(await missingParams(fleet, state, client)).map((text) => warningCheck('param', text)),
     ...(await orderChecks(fleet, state, client)),

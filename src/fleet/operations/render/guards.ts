@@ -3,6 +3,7 @@
  * warning's `code` is in the JSON of `sync`, where scripts can go by it.
  */
 
+import { someOf } from '#authoring/output';
 import { clusterWarnings } from '#compiler/compile';
 import { closingView } from '#compiler/webhook';
 import { type Diagnostic, InputError } from '#engine/diagnostics';
@@ -11,8 +12,10 @@ import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { isExcluded } from '#engine/webhook';
 import { type FactsMode, isAddress } from '#fleet/project';
 import { isSecret, scopeOf } from '#runtime/facts';
+import { FACTS_MAX_AGE_SECONDS } from '#snapshots';
 import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
 import { type Connection, connectionOf } from '../documents/connection.ts';
+import { refusingForOldFacts } from '../facts/refusing-policies.ts';
 import { providedScope } from '../facts/send.ts';
 import { endTokenFix } from '../hints.ts';
 import { earlierWebhooks, placeholderWarnings } from '../objects/neighbours.ts';
@@ -124,7 +127,8 @@ export function renderingWarnings(
     ...switchWarning(input, connection, view),
     ...kubeSystemWarning(connection),
     ...keptForRollback(made, view),
-    ...(isByHand ? [] : [...nativeCopies.leftOut.map(notNative), ...senderWarning(input, wanted)]),
+    ...(isByHand ? [] : nativeCopies.leftOut.map(notNative)),
+    ...senderWarning(input, wanted, made.routing, view),
     ...rotationWarning(input, connection),
   ];
 }
@@ -192,27 +196,38 @@ function notNative(why: string): Diagnostic {
   return { severity: 'warning', code: 'not-native', message: `only the function runs ${why}` };
 }
 
-/** For a cluster that needs a sender, which postern cannot deploy and has not heard from. */
+/**
+ * For a cluster that needs a sender, which postern cannot deploy and has not heard from. `connect` says that in its own
+ * words, so it gets the warning only if the cluster will refuse requests.
+ */
 function senderWarning(
   { request, project, observed }: RenderInput,
   { facts, connection }: Omit<WantedState, 'diagnostics'>,
+  routing: FleetRouting,
+  view: CompiledPolicies,
 ): readonly Diagnostic[] {
   const isNeeded = facts.source === 'snapshot' || connection.sender;
   const hasReported = observed.reported?.isSilent === false;
   if (!isNeeded || hasReported || (facts.areDelivered && facts.hasSender)) return [];
 
+  const refusing = facts.source === 'snapshot' ? refusingForOldFacts(routing, view) : [];
+  if (request.delivery.kind === 'by-hand' && refusing.length === 0) return [];
+
   const effect = facts.source === 'snapshot' ? 'its snapshot of facts goes stale' : 'nothing probes it';
+  const refusals = `and from ${FACTS_MAX_AGE_SECONDS / 60} minutes after the last upload, compliant requests are refused by ${someOf(refusing, 'policies')}`;
   const reachesStore = isAddress(project.store) || request.credentials.kind === 'joined';
   const needs: string[] = [];
   if (project.image === undefined) needs.push('with an `image` in postern.yaml');
   if (!reachesStore) needs.push(`after \`postern join ${request.name}\``);
+  const deployment = [needs.join(' and '), 'sync runs it in the cluster'].filter(Boolean).join(', ');
 
   return [
     {
       severity: 'warning',
       code: 'no-sender',
-      message: `${effect} without a sender`,
-      help: [needs.join(' and '), 'sync runs it in the cluster'].filter(Boolean).join(', '),
+      message: `${effect} without a sender${refusing.length > 0 ? `, ${refusals}` : ''}`,
+      help:
+        refusing.length > 0 ? `keep \`postern facts watch ${request.name}\` running. Or, ${deployment}` : deployment,
     },
   ];
 }

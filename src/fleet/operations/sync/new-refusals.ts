@@ -26,6 +26,7 @@ import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
 import { type Enforcement, findLostParams, findNewErrors, type Refusal } from './cluster-refusals.ts';
 import { isIncident, type PlannedChannels, type SyncJob, syncWayOf } from './plan-channels.ts';
 import type { ClusterSelection } from './select-clusters.ts';
+import { findUnrenewedFacts } from './unrenewed-facts.ts';
 
 /** A cluster whose channel the sync has planned. */
 export interface ClusterChange {
@@ -112,7 +113,9 @@ async function findRefusals(fleet: Fleet, job: SyncJob, change: ClusterChange): 
   const first = cluster ? firstLabels(name, cluster) : (settings?.labels ?? {});
   const nextView = wantedView(next, name, first);
   const formerViews = await listFormerViews(fleet, change);
-  if (failClosed === wasClosed && formerViews.some((view) => isSameView(view, nextView))) return [];
+  // With the same policies, a cluster can still lose its live facts.
+  const isUnchanged = failClosed === wasClosed && formerViews.some((view) => isSameView(view, nextView));
+  if (isUnchanged && cluster?.facts?.source !== 'live') return [];
 
   const load = async ({ digest, labels }: View, isClosed: boolean): Promise<Enforcement> => ({
     view: viewOf(await fleet.archive.policies(digest), { labels }),
@@ -123,14 +126,19 @@ async function findRefusals(fleet: Fleet, job: SyncJob, change: ClusterChange): 
   // Nobody can tell what a lost bundle had, and this sync may be the one that restores it.
   if (!before || !after) return [];
 
+  const findErrors = async (state: Enforcement, reader: ClusterReader | undefined): Promise<readonly Refusal[]> => [
+    ...(await findNewErrors(before, state, reader)),
+    ...(settings ? await findUnrenewedFacts(fleet, delivery, { name, cluster, settings }, before, state) : []),
+  ];
+
   const reader = settings && hasAccess(delivery) ? fleet.cluster(settings.context ?? name) : undefined;
   const excluded = settings ? namespacesWithoutPolicies(fleet.project, settings) : [];
   const lostParams = await findLostParams(before, after, reader, excluded);
 
   // Look for a proof only if something is at stake, because a cluster that does not answer takes long.
-  let errors = await findNewErrors(before, after, reader);
+  let errors = await findErrors(after, reader);
   if (errors.length > 0 && failClosed && (await staysOpen(fleet, delivery, change)))
-    errors = await findNewErrors(before, { ...after, failClosed: false }, reader);
+    errors = await findErrors({ ...after, failClosed: false }, reader);
   if (cluster) return [...errors, ...lostParams];
 
   // The params of a new cluster often arrive after postern does. If the store has only lost the cluster, nobody can
