@@ -5,7 +5,7 @@ import { join, relative } from 'node:path';
 import { type ExitCode, shellCommand } from '#authoring/output';
 import { referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { declaredIn, disconnectCluster, openFleet, uninstallCluster } from '#fleet/operations';
+import { declaredIn, disconnectCluster, openFleet, refuseReportedWebhooks, uninstallCluster } from '#fleet/operations';
 import type { Project } from '#fleet/project';
 import { PROJECT_FLAG, readChosenProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -27,6 +27,9 @@ export const disconnect: Verb = defineVerb({
     context: CONTEXT_FLAG,
     uninstall: { help: 'first delete what postern made in the cluster' },
     'take-over': { help: 'with --uninstall: also if the cluster belongs to another project' },
+    'without-cluster': {
+      help: "do not look at the cluster, but stop if its sender's current report shows the webhooks",
+    },
     force: {
       help: 'do not look at the cluster: it does not exist any more, or you have deleted its webhooks',
     },
@@ -38,17 +41,19 @@ export const disconnect: Verb = defineVerb({
     const fleet = await openFleet(await readChosenProject(args, name), io);
     const reminder = declaredIn(fleet.project, name) ? `${removalStep(fleet.project, name)}\n` : '';
     if (args.given('uninstall')) {
-      if (args.given('force')) throw new InputError('give only one of --uninstall and --force');
+      const blind = (['force', 'without-cluster'] as const).find((flag) => args.given(flag));
+      if (blind) throw new InputError(`give only one of --uninstall and --${blind}`);
       for (const one of await uninstallCluster(fleet, name, args.text('context'), args.given('take-over')))
         io.out(`deleted ${referenceText(one)}\n`);
       io.out(`${name} is disconnected\n${reminder}`);
       return 0;
     }
+    if (args.given('without-cluster') && !args.given('force')) await refuseReportedWebhooks(fleet, name);
     const { isDone, context, left, otherWebhooks } = await disconnectCluster(
       fleet,
       name,
       args.text('context'),
-      args.given('force'),
+      args.given('force') || args.given('without-cluster'),
     );
     const commands = left.map((one) => {
       const place = one.namespace === undefined ? [] : ['--namespace', one.namespace];

@@ -6,12 +6,14 @@
 import { join } from 'node:path';
 import { ClusterError, type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
+import { stringAt } from '#engine/values';
 import { hasAccess } from '#fleet/project';
 import { type Cluster, clusterKey } from '#runtime/bundle';
 import { FACTS_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 import { updateRecord } from '../deliver/record.ts';
 import { changeCluster, existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, lastDeliveryOf, senderKeyOf } from '../documents/connection.ts';
+import { readReport } from '../documents/reports.ts';
 import { priorityObjects } from '../facts/priority.ts';
 import { liveRights } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
@@ -19,9 +21,11 @@ import { removeExport } from '../gitops/folder.ts';
 import { deliveryFor, leavingFix } from '../hints.ts';
 import {
   allWebhooks,
+  asConfigurations,
   configurationAsJson,
   FIRST,
   type Installed,
+  installedAmong,
   LATE,
   nativeIn,
   PREFLIGHT_REFERENCE,
@@ -30,6 +34,7 @@ import { changesFor, isOwn, joinReferences } from '../objects/objects.ts';
 import { assumedRights, hasUnmarkedRights } from '../objects/older-rights.ts';
 import { describeOtherWebhooks } from '../objects/other-webhooks.ts';
 import { retryWhileDenied } from '../objects/suspend.ts';
+import { isRecent } from '../observe/by-sender.ts';
 import { type DirectObservation, observe, refuseOtherCluster } from '../observe/directly.ts';
 import { observeInStore } from '../observe/in-store.ts';
 import { senderKey } from '../pods/sender.ts';
@@ -89,6 +94,22 @@ export function disconnectCluster(
       left: isGone || installed?.otherName !== undefined ? [] : [...rightsOf(name, cluster), ...native].reverse(),
     };
   });
+}
+
+/**
+ * Throws `InputError` if a current report of the cluster's sender shows postern's webhooks. Without such a report
+ * nothing is known, because a sender is deleted together with the webhooks.
+ */
+export async function refuseReportedWebhooks({ store, now }: Fleet, name: string): Promise<void> {
+  const report = await readReport(store, name, await existingCluster(store, name));
+  const proof = report instanceof Error ? undefined : report.proof;
+  if (!proof || !isRecent(proof.time, now())) return;
+
+  const configurations = proof.objects.filter((object) => stringAt(object, 'kind').endsWith('WebhookConfiguration'));
+  if (installedAmong(asConfigurations(configurations), name).configurations.length === 0) return;
+  throw new InputError(
+    `${name} still had its webhooks at ${proof.time}, and they could refuse requests without their token. Remove postern from the cluster (docs/operate/teardown.md), and try again after five minutes. If you have just done that, add --force`,
+  );
 }
 
 /**

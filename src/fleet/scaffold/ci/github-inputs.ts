@@ -26,6 +26,7 @@ const REMEDIES = {
   'allow-stale': 'Go on although the branch lacks the commit that was last published',
   'take-over': 'Replace the webhooks of another project',
   'forget-previous': 'Drop what the webhooks keep for a rollback',
+  force: 'Disconnect a cluster although its last report shows the webhooks',
   deployed: 'The new function is deployed, although the job cannot reach it',
 } as const;
 

@@ -13,6 +13,7 @@ import {
   disconnectCluster,
   fleetStatus,
   readCluster,
+  refuseReportedWebhooks,
   sendFacts,
   suspendExports,
   syncFleet,
@@ -455,6 +456,17 @@ it('status and disconnect name the context for a cluster that has neither access
   expect((await status()).reason).toContain('its `context`');
   await expect(disconnectCluster(ci(), 'prod', undefined, false)).rejects.toThrow(/--context.*--force/);
   await expect(uninstallCluster(ci(), 'prod')).rejects.toThrow('--context');
+});
+
+it('the workflow cannot disconnect a cluster while a current report shows its webhooks', async () => {
+  await sync([MAPS]);
+  await expect(refuseReportedWebhooks(ci(), 'prod')).resolves.toBeUndefined();
+
+  await deliver();
+  await expect(refuseReportedWebhooks(ci(), 'prod')).rejects.toThrow(/still had its webhooks.*--force/);
+
+  world.tick(301);
+  await expect(refuseReportedWebhooks(ci(), 'prod')).resolves.toBeUndefined();
 });
 
 it('disconnect removes the folder of the last cluster', async () => {
