@@ -182,6 +182,7 @@ const LINTED = [
   'src/compiler/compile/warnings/configuration-warnings.ts',
   'src/compiler/compile/cross-document-checks.ts',
   'src/compiler/compile/repeated-object.ts',
+  'src/compiler/compile/exceptions/missing-namespaces.ts',
   'src/compiler/compile/exceptions/scope.ts',
   'src/compiler/compile/versions/lowest-version.ts',
   'src/compiler/compile/warnings/rule-corrections.ts',

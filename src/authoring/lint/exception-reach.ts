@@ -102,7 +102,7 @@ function imageFindings({ name, matchConstraints }: CompiledValidatingPolicy): re
       code: 'images-without-update',
       field: 'images',
       message: `does not end with \`kubectl set image\`, because \`${name}\` does not judge updates of Pods`,
-      help: 'let the policy match UPDATE of `pods`, or limit the exception with `objects` and `containers` instead',
+      help: 'let the policy match UPDATE of `pods`, or limit the exception with `namespaces`, `objects` and `containers` instead',
     },
   ];
 }

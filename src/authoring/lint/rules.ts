@@ -1,6 +1,7 @@
 /** The rules of `lint`. CONTRIBUTING.md has a recipe for a new one. */
 import type { ViewRequest } from '#authoring/simulate';
 import type { PolicyDocument } from '#compiler/compile';
+import { WITHOUT_NAMESPACES } from '#compiler/compile/exceptions/missing-namespaces.ts';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { forgottenContainers } from './exception-conditions.ts';
@@ -36,7 +37,7 @@ type LintRule = (input: LintInput) => readonly Diagnostic[];
 /** Findings are reported in this order. */
 export const RULES: readonly LintRule[] = [
   ({ webhooks }) => lintWebhooks(webhooks),
-  ({ ofCompiler }) => ofCompiler,
+  ({ ofCompiler }) => ofCompiler.map(withLintSeverity),
   ({ documents }) => findTraps(documents),
   ({ documents }) => documents.flatMap(forgottenContainers),
   ifCompiled(({ documents, filtering, now }, compiled) => lintUnfilteredBindings(documents, compiled, filtering, now)),
@@ -48,6 +49,11 @@ export const RULES: readonly LintRule[] = [
   ({ documents, compiled, now }) => staleRoots(documents, compiled?.attestors ?? [], now),
   ({ documents, compiled, now }) => expiredExceptions(documents, compiled?.exceptions ?? [], now),
 ];
+
+/** The compiler must go on with an exception that lacks its namespaces, so that old commits can be published. */
+function withLintSeverity(diagnostic: Diagnostic): Diagnostic {
+  return diagnostic.code === WITHOUT_NAMESPACES ? { ...diagnostic, severity: 'error' } : diagnostic;
+}
 
 /** Makes a rule that finds nothing while the documents do not compile. */
 function ifCompiled(find: (input: LintInput, compiled: CompiledPolicies) => readonly Diagnostic[]): LintRule {

@@ -130,7 +130,7 @@ export function compilePolicies(given: readonly PolicyDocument[], options: Compi
   const { exceptions, diagnostics: ofExceptions } = inOrder.some(({ apiVersion }) =>
     apiVersion.startsWith('postern.dev/'),
   )
-    ? compileExceptions(inOrder, { validating, mutating }, kubernetes)
+    ? compileExceptions(inOrder, { validating, mutating }, kubernetes, given.filter(isDefinition))
     : { exceptions: [], diagnostics: [] };
   const ofImages: Attestors = concernImages(inOrder) ? compileAttestors(inOrder) : { diagnostics: [] };
   const { attestors, diagnostics: ofAttestors } = ofImages;

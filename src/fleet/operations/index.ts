@@ -95,3 +95,4 @@ export { refreshRequest } from './sync/refresh.ts';
 export { undeclaredClusters } from './sync/select-clusters.ts';
 export { type SyncResult, syncFleet } from './sync/sync.ts';
 export { newToken, tokenDigest } from './tokens.ts';
+export type { BundleToPublish } from './publish/intent.ts';

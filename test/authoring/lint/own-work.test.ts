@@ -74,6 +74,7 @@ it.each([
       exception('e', {
         policies: ['p'],
         expires: '2099-01-01',
+        namespaces: ['*'],
         objects: [{ kind: 'ServiceAccount', name: 'default' }],
       }),
     ],

@@ -5,16 +5,17 @@ import { findTraps, fleetSlips, switchedOff } from '#authoring/lint';
 import { type Io, printDiagnostics, spanToFilePosition } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
 import { isDefinition, withClasses, withDefaultHelp } from '#compiler/compile';
+import { lacksNamespaces } from '#compiler/compile/exceptions/missing-namespaces.ts';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, plural } from '#engine/values';
-import { type Fleet, undeclaredClusters } from '#fleet/operations';
+import { type BundleToPublish, type Fleet, undeclaredClusters } from '#fleet/operations';
 import { ignoredFiles, type Project } from '#fleet/project';
-import { type EncodedBundle, encodeBundle, StoreError } from '#runtime/bundle';
+import { encodeBundle, StoreError } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 
 export interface BuiltBundle {
   readonly compiled: CompiledPolicies;
-  readonly bundle: EncodedBundle;
+  readonly bundle: BundleToPublish;
   /** A sentence for each shipped policy that its params or its Attestor switch off. Standard error has them already. */
   readonly emptyParams: readonly string[];
 }
@@ -47,10 +48,11 @@ export async function buildBundle(
     io,
   );
   if (!compiled) return undefined;
+  const definitions = documents.filter(isDefinition);
   const suite = await runSuite(await findTests(paths, exclude), io, {
     kubernetes,
     exclude,
-    definitions: documents.filter(isDefinition),
+    definitions,
     mayQuote,
     view: { declared: project.clusters, now: io.now() },
   });
@@ -62,7 +64,11 @@ export async function buildBundle(
   say(`${plural(policies, 'policy')}, ${plural(suite.results.length, 'test')} passed\n`);
   const published = asPublished(project, compiled, objects);
   const emptyParams = faults.filter(({ code }) => code === switchedOff.code).map(({ message }) => message);
-  return { compiled: published, bundle: await encodeBundle({ compiled: published, source }), emptyParams };
+  const exceptionsWithoutNamespaces = documents
+    .filter(({ kind, object }) => kind === 'Exception' && lacksNamespaces(object['spec'], definitions))
+    .map(({ name }) => name);
+  const bundle = { ...(await encodeBundle({ compiled: published, source })), exceptionsWithoutNamespaces };
+  return { compiled: published, bundle, emptyParams };
 }
 
 /** Returns the settings of the declared clusters, and of those of `connect`. The move reports a store that fails. */

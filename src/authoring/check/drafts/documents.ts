@@ -5,8 +5,10 @@
  * A *draft* is what one object needs from one policy (scopes.ts). Drafts are compared as JSON, with all their fields.
  * So a new field keeps drafts with different values apart, but it is printed only if `exceptionDocument` writes it.
  */
+
 import { parseCluster, type ViewRequest } from '#authoring/simulate';
 import { conditionAllowing } from '#compiler/compile/exceptions/allowed-values.ts';
+import { lacksNamespaces } from '#compiler/compile/exceptions/missing-namespaces.ts';
 import type { NamedObject } from '#engine/policy';
 import { type Group, groupsOf } from '#engine/values';
 import type { DraftScope } from './scopes.ts';
@@ -138,7 +140,12 @@ function exceptionDocument(
     owner: owner ?? (namespace || 'cluster administrators'),
     expires,
   };
-  return { apiVersion: 'postern.dev/v1', kind: 'Exception', metadata: { name, ...selector }, spec };
+  // An object without a namespace can have containers, or the name of a namespaced kind.
+  const everywhere = lacksNamespaces({ ...spec, objects: objects.map(({ kind }) => ({ kind })) }) && {
+    namespaces: ['*'],
+  };
+  const metadata = { name, ...selector };
+  return { apiVersion: 'postern.dev/v1', kind: 'Exception', metadata, spec: { ...spec, ...everywhere } };
 }
 
 /**

@@ -12,6 +12,7 @@ import { DAY_MS, HOUR_MS, stringAt, WEEK_MS } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
 import { narrowingOf } from './allowed-values.ts';
 import { compileConditions } from './conditions.ts';
+import { isEveryNamespace, namespaceWarnings } from './missing-namespaces.ts';
 import { namingErrors, unknownNames } from './names.ts';
 import { coversOnlyPodLevelLists, impliedChecks, scopeFaults } from './scope.ts';
 
@@ -82,7 +83,12 @@ export const EXCEPTION_SCHEMA = v.strictObject({
       described('CEL expressions over `object`, `oldObject` and `request`. Each must be true.', some(condition)),
     ),
     clusters: v.exactOptional(described('Names of clusters. By default all.', some(name))),
-    namespaces: v.exactOptional(described('Names, or patterns like `team-*`. By default all.', some(pattern))),
+    namespaces: v.exactOptional(
+      described(
+        'Names, or patterns like `team-*`. `["*"]` means all. An exception for a workload needs this or `matchConditions`.',
+        some(pattern),
+      ),
+    ),
     objects: v.exactOptional(
       described(
         'By default all. A name can be a pattern like `runner-*`. A workload includes its Pods.',
@@ -102,11 +108,14 @@ export const EXCEPTION_SCHEMA = v.strictObject({
   }),
 });
 
-/** The exceptions among the documents. */
+type Spec = v.InferOutput<typeof EXCEPTION_SCHEMA>['spec'] & { readonly policies: string[] };
+
+/** The exceptions among the documents. `definitions` are all CustomResourceDefinitions at hand. */
 export function compileExceptions(
   documents: readonly PolicyDocument[],
   { validating, mutating }: Pick<CompiledPolicies, 'validating' | 'mutating'>,
   kubernetes: ExactVersion,
+  definitions: readonly PolicyDocument[] = [],
 ): { readonly exceptions: readonly CompiledException[]; readonly diagnostics: readonly Diagnostic[] } {
   const known = { policies: validating.map(({ name }) => name), mutations: mutating.map(({ name }) => name) };
   const exceptions: CompiledException[] = [];
@@ -131,7 +140,8 @@ export function compileExceptions(
     diagnostics.push(...errors);
     if (errors.length > 0) continue;
 
-    const given = { policies: [], ...read.value.spec };
+    const { namespaces, ...everywhere } = read.value.spec;
+    const given: Spec = { policies: [], ...(isEveryNamespace(namespaces) ? everywhere : read.value.spec) };
     const checks = impliedChecks(given, validating);
     const scope = { ...given, ...(checks && { checks }) };
     const { matchConditions: written = [], allow = {}, containers, images, ...spec } = scope;
@@ -148,7 +158,7 @@ export function compileExceptions(
       expires: endOf(spec.expires),
     });
     diagnostics.push(...scopeFaults(document, given, validating), ...conditions.diagnostics);
-    diagnostics.push(...unknownNames(document, read.value.spec, known));
+    diagnostics.push(...unknownNames(document, read.value.spec, known), ...namespaceWarnings(document, definitions));
   }
   return { exceptions, diagnostics };
 }

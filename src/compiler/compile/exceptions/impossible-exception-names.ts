@@ -4,13 +4,15 @@ import { kindOfShortName } from '#engine/kubernetes/short-names.ts';
 import { type CompiledPolicies, CREATES, hasUnknownController, pluralsOf } from '#engine/policy';
 import { type Json, objectsAt, stringAt, stringsAt } from '#engine/values';
 import { findNameFaults, type NameFault } from '../warnings/name-faults.ts';
+import { isEveryNamespace } from './missing-namespaces.ts';
 
 export function ofException(
   spec: Json | undefined,
   { validating, mutating }: Pick<CompiledPolicies, 'validating' | 'mutating'>,
   customKinds: readonly string[],
 ): readonly NameFault[] {
-  const namespaces = stringsAt(spec, 'namespaces');
+  const written = stringsAt(spec, 'namespaces');
+  const namespaces = isEveryNamespace(written) ? [] : written;
   const policies = [
     ...validating.filter(({ name }) => stringsAt(spec, 'policies').includes(name)),
     ...mutating.filter(({ name }) => stringsAt(spec, 'mutations').includes(name)),
@@ -80,7 +82,10 @@ function unreachableKind(
     ];
   return hasNamespaces
     ? undefined
-    : [`what a ${kind} creates is covered only in the namespaces that the exception names`, 'add `namespaces`'];
+    : [
+        `what a ${kind} creates is covered only in the namespaces that the exception names`,
+        'name its namespaces in `namespaces`',
+      ];
 }
 
 /** The same as `findNameFaults` where `*` stands for any characters. */

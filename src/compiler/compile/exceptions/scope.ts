@@ -150,12 +150,13 @@ function matchesEverything(name: string): boolean {
 function widePatterns(scope: Scope): readonly Fault[] {
   const code = 'pattern-matches-everything';
   const every = (pattern: string): string => `\`${pattern}\` matches ${/^\*+$/.test(pattern) ? '' : 'almost '}every`;
-  // These are errors, because leaving out the field says the same. And only an exception with `namespaces` extends from
-  // a controller of an unknown kind to its Pods.
+  // These are errors, because there is a plain way to say all. And only an exception with `namespaces` extends from a
+  // controller of an unknown kind to its Pods. `namespaces: ["*"]` does not get here (`isEveryNamespace`).
   const ofLists = (['namespaces', 'containers'] as const).flatMap((field) =>
     (scope[field] ?? []).flatMap((name, index): readonly Fault[] => {
       const message = `${every(name)} ${field.slice(0, -1)}`;
-      const help = `write a narrower pattern, or remove \`${field}\` if you mean all`;
+      const all = field === 'namespaces' ? 'only `["*"]`' : 'remove `containers`';
+      const help = `write a narrower pattern, or ${all} if you mean all`;
       return matchesEverything(name) ? [{ severity: 'error', code, path: [field, index], message, help }] : [];
     }),
   );

@@ -186,6 +186,22 @@ export const GUARDS = {
     pushFacts: 'off',
     sign: 'off',
   },
+  /** No new or changed exception for a workload lacks its namespaces. The compiler warns of each, also of old ones. */
+  exceptionEverywhere: {
+    publish: 'stop',
+    publishFile: 'off',
+    compile: 'off',
+    sync: 'stop',
+    syncShadow: 'stop',
+    promoteChannel: 'off',
+    promoteCandidate: 'off',
+    rollback: 'off',
+    connect: 'off',
+    revoke: 'off',
+    suspend: 'off',
+    pushFacts: 'off',
+    sign: 'off',
+  },
   /** No cluster loses a Deny binding by changing its channel. */
   lostByChannel: {
     publish: 'off',

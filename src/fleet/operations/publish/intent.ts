@@ -33,7 +33,7 @@ interface IntentBase {
   readonly command?: 'sync' | 'compile' | 'connect';
   /** `--allow-deletion`: policies and bindings may be removed. */
   readonly allowDeletion?: boolean;
-  /** `--allow-any-loss`: that too, and a cluster may lose a Deny binding through a label or a selector. */
+  /** `--allow-any-loss`: that too, and a cluster may lose a Deny binding through a label, a selector or a wide exception. */
   readonly allowRemoval?: boolean;
   /** `--allow-failing`: a policy may refuse every request. */
   readonly allowFailing?: boolean;
@@ -41,12 +41,18 @@ interface IntentBase {
   readonly republishes?: boolean;
 }
 
+/** A bundle to publish, with what only its sources show. */
+export interface BundleToPublish extends EncodedBundle {
+  /** The names of its exceptions for workloads that have no `namespaces`. In a bundle, `["*"]` looks the same. */
+  readonly exceptionsWithoutNamespaces?: readonly string[];
+}
+
 /** What to do to a channel. */
 export type Intent = IntentBase &
   (
     | {
         readonly kind: 'publish';
-        readonly bundle: EncodedBundle;
+        readonly bundle: BundleToPublish;
         /** The bundle was given as a file, so the project's sources may have other policies. */
         readonly isFromFile?: boolean;
         /** Makes it a canary or a shadow. */

@@ -23,7 +23,7 @@ import { bindingNamesFor, findIdleBindings, listBindings } from './idle-bindings
 import { type Intent, type MoveTarget, wayOf } from './intent.ts';
 import type { ChannelMember } from './members.ts';
 import { rolledBackIn, UndoesRollback } from './rolled-back.ts';
-import { wideExceptionWarnings } from './wide-exceptions.ts';
+import { checkExceptionNamespaces, wideExceptionWarnings } from './wide-exceptions.ts';
 
 /** A move as the guards see it. */
 export interface GuardedMove extends MoveTarget {
@@ -63,6 +63,8 @@ export async function guardPolicies(fleet: Fleet, given: GuardedMove): Promise<r
   if (bringsBundle && isEnforced)
     warnings.push(...(await runGuard('replacedFile', way, () => checkReplacedFile(fleet, move))));
   if (bringsBundle) warnings.push(...wideExceptionWarnings(differences, compiled, fleet.now()));
+  if (intent.kind === 'publish' && move.before && !allowRemoval)
+    await runGuard('exceptionEverywhere', way, () => checkExceptionNamespaces(differences, intent.bundle));
 
   if (guardStops('removal', way) && bringsBundle && !allowRemoval) refuseLoss(differences, compiled, allowDeletion);
   if (guardStops('lostDenial', way) && !allowRemoval) await refuseDenialsLostByMove(fleet, move);

@@ -14,7 +14,7 @@ import {
 import { GUARDS } from '#fleet/operations/publish/guards.ts';
 import { createSealingKey, toBytes } from '#runtime/bundle';
 import { pushSnapshot } from '#sender';
-import { build, NOT_BAD, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
+import { build, exception, NOT_BAD, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
 import { createWorld } from '../world.ts';
 import { answeringFormats, atCommit, documentsIn, readingOtherStore, withNewKey } from './machines.ts';
 
@@ -22,6 +22,11 @@ const MAPS = policy('maps', `${NOT_BAD} && namespaceObject != null`);
 const EXTRA = policy('extra');
 const LOGIN = policy('login', 'true', withParam({ name: 's', namespace: 'a' }, 'Secret'));
 const FAILING = policy('typo', 'object.dta.owner != ""');
+const EVERYWHERE = exception('agent', {
+  policies: ['maps'],
+  objects: [{ kind: 'ConfigMap', name: 'agent' }],
+  expires: '2099-01-01',
+});
 const warningIn = (clusters) => policy('advice', NOT_BAD, { clusters, binding: { validationActions: ['Warn'] } });
 
 const OVERRULED = { allowFailing: true };
@@ -138,6 +143,11 @@ const FAULTS = {
       },
     },
   },
+  exceptionEverywhere: {
+    says: /agent would exempt a workload of that name in every namespace/,
+    next: [MAPS, EVERYWHERE],
+    ofSources: { exceptionsWithoutNamespaces: ['agent'] },
+  },
   lostByChannel: {
     says: /prod (would lose|loses) the Deny binding maps/,
     async arrange(world) {
@@ -193,7 +203,7 @@ function raise(error) {
 
 /** Runs a way with a fault, and names the outcome as the table does. */
 async function outcomeOf(way, fault) {
-  const { says, present = [MAPS], next = [MAPS, EXTRA], before, arrange, relabels, watches } = fault;
+  const { says, present = [MAPS], next = [MAPS, EXTRA], before, arrange, relabels, watches, ofSources } = fault;
   const world = await createWorld({
     prod: { labels: { env: 'prod' }, facts: 'snapshot', secretParams: true },
     dev: { labels: { env: 'dev' } },
@@ -208,8 +218,9 @@ async function outcomeOf(way, fault) {
   const messages = [];
   const warn = (text) => messages.push(text);
   const stored = await documentsIn(world, watches);
+  const { compiled, bundle } = await build(next);
   const error = await WAYS[way]
-    .run(world.fleet({ notify: warn, ...machine }), { ...(await build(next)), relabels, warn })
+    .run(world.fleet({ notify: warn, ...machine }), { compiled, bundle: { ...bundle, ...ofSources }, relabels, warn })
     .then(
       () => undefined,
       (thrown) => (says.test(thrown.message) ? thrown : raise(thrown)),
