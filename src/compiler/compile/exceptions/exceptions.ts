@@ -108,8 +108,6 @@ export const EXCEPTION_SCHEMA = v.strictObject({
   }),
 });
 
-type Spec = v.InferOutput<typeof EXCEPTION_SCHEMA>['spec'] & { readonly policies: string[] };
-
 /** The exceptions among the documents. `definitions` are all CustomResourceDefinitions at hand. */
 export function compileExceptions(
   documents: readonly PolicyDocument[],
@@ -141,7 +139,8 @@ export function compileExceptions(
     if (errors.length > 0) continue;
 
     const { namespaces, ...everywhere } = read.value.spec;
-    const given: Spec = { policies: [], ...(isEveryNamespace(namespaces) ? everywhere : read.value.spec) };
+    const meant: typeof read.value.spec = isEveryNamespace(namespaces) ? everywhere : read.value.spec;
+    const given = { policies: [], ...meant };
     const checks = impliedChecks(given, validating);
     const scope = { ...given, ...(checks && { checks }) };
     const { matchConditions: written = [], allow = {}, containers, images, ...spec } = scope;

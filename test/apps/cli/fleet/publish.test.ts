@@ -1,11 +1,11 @@
 /** What `publish` says about the store and about the clusters of `connect`. */
 import { expect, it } from 'vitest';
 import { buildBundle } from '#apps/cli/fleet/build-bundle.ts';
-import { makeMove } from '#fleet/operations';
+import { makeMove, syncFleet } from '#fleet/operations';
 import { bundleKey, toBytes } from '#runtime/bundle';
 import { createWorld } from '../../../fleet/operations/world.ts';
 import { testIo } from '../../../support/fake-io.ts';
-import { build, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
+import { build, exception, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
 
 it.each([
   ['is damaged', true, [expect.stringMatching(/^the bundle sha256-\w+ was damaged in the store, and is replaced$/)]],
@@ -34,4 +34,31 @@ it.each([
   const args = { paths: ['-'], texts: () => [], text: () => undefined };
   expect(await buildBundle(world.fleet(), args, io.out, io)).toBeDefined();
   expect(io.errors().includes('selects no cluster')).toBe(warns);
+});
+
+const agent = (more) =>
+  exception('agent', {
+    policies: ['maps'],
+    objects: [{ kind: 'ConfigMap', name: 'a' }],
+    expires: '2099-01-01',
+    ...more,
+  });
+
+it.each([
+  ['is new', [], agent(), {}, true],
+  ['gets a later date', [agent()], agent({ expires: '2099-02-01' }), {}, true],
+  ['is new, with --allow-any-loss', [], agent(), { allowRemoval: true }, false],
+  ['is new, and says all on purpose', [], agent({ namespaces: ['*'] }), {}, false],
+  ['is published already', [agent()], agent(), {}, false],
+  ['is in the first revision of a channel', undefined, agent(), {}, false],
+])('whether a sync stops for an exception in every namespace that %s', async (_, earlier, written, flags, stops) => {
+  const world = await createWorld({ prod: {} });
+  if (earlier) await world.publish([policy('maps'), ...earlier]);
+  const io = testIo(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [...policy('maps'), written] }));
+  const built = await buildBundle(world.fleet(), { paths: ['-'], texts: () => [], text: () => undefined }, io.out, io);
+
+  const outcome = await syncFleet(world.fleet(), { ...built, ...flags }).catch(({ message }) => message);
+
+  expect(/agent would exempt a workload of that name in every namespace/.test(outcome)).toBe(stops);
+  expect(io.errors().includes('exempts these names in every namespace')).toBe(!written.spec.namespaces);
 });
