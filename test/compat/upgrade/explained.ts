@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { VERSION } from './release.ts';
 
-/** Each is `[differences, words of their entry]`. The rows go when their release becomes the judging one. */
+/** Each is `[differences, words of their entry]`. */
 const EXPLANATIONS = [[/^wrangler\.toml: .*(?:compatibility_flags|globs) = /, '`nodejs_compat`']];
 
 /** The notes of each release after the judging one. */
