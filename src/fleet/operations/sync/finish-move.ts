@@ -8,13 +8,14 @@ import { InputError } from '#engine/diagnostics';
 import type { DeclaredCluster } from '#fleet/project';
 import { type Channel, type Cluster, clusterKey } from '#runtime/bundle';
 import { existingChannel } from '../documents/channels.ts';
-import { readClusters } from '../documents/clusters.ts';
+import { existingCluster, readClusters } from '../documents/clusters.ts';
 import { declaredIn, isSyncedDirectly } from '../documents/connection.ts';
 import { withLease } from '../documents/lease.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { MovePlan } from '../publish/move.ts';
 import { without } from '../without.ts';
 import { clusterRequests } from './cluster-requests.ts';
+import { unrenewedFactsProblem } from './new-refusals.ts';
 import { KEEPING_SUSPENSIONS, refuseOtherChanges, UNSYNCED } from './only-revision.ts';
 import { type ClusterResult, failureResult, syncClusters } from './sync-clusters.ts';
 
@@ -51,13 +52,14 @@ export async function listDirectClusters(
 /** Updates the `clusters` that this machine reaches, or with `isDryRun` plans that. It rejects only for a bug. */
 export async function finishMove(
   fleet: Fleet,
-  { intent, channel }: MovePlan,
+  move: MovePlan,
   clusters: readonly DirectCluster[],
   isDryRun: boolean,
 ): Promise<FinishedMove> {
+  const { intent, channel } = move;
   const unread = new Map<string, string>();
   const noteObstacle = async (cluster: DirectCluster): Promise<void> => {
-    const obstacle = await findObstacle(fleet, intent.channel, cluster).catch(
+    const obstacle = await findObstacle(fleet, move, cluster).catch(
       (error: unknown) => failureResult(cluster.name, error).failure,
     );
     if (obstacle !== undefined) unread.set(cluster.name, obstacle);
@@ -82,7 +84,7 @@ export async function finishMove(
 /** Says why a cluster cannot be updated from here, as far as that shows without a plan. Rejects with `StoreError`. */
 async function findObstacle(
   fleet: Fleet,
-  channel: string,
+  { intent: { kind, channel }, found, channel: next }: MovePlan,
   { name, settings }: DirectCluster,
 ): Promise<string | undefined> {
   const { channel: declared = fleet.project.channel, context = name } = settings;
@@ -92,6 +94,13 @@ async function findObstacle(
   const hasOtherKey = fleet.isOfflineKey || (fleet.signer && !(await fleet.hasPresentSignature(clusterKey(name))));
   if (hasOtherKey)
     return 'this command does not sign with the key that it was synced with. Sync it only with your usual key';
+
+  // A rollback restores what the cluster has run before, so it must not be held up.
+  if (kind === 'promote') {
+    const cluster = await existingCluster(fleet.store, name);
+    const problem = await unrenewedFactsProblem(fleet, { name, cluster, settings, present: found?.channel, next });
+    if (problem !== undefined) return problem;
+  }
 
   if (await fleet.lacksContext(context)) return `this machine has no context \`${context}\``;
   try {

@@ -66,6 +66,32 @@ export async function guardNewRefusals(
   return refusalLines(refusals);
 }
 
+/**
+ * Says why the delivery of a promotion must leave a cluster alone: it would close it on facts that nobody renews.
+ * Rejects with `StoreError`.
+ */
+export async function unrenewedFactsProblem(
+  fleet: Fleet,
+  change: ClusterChange & { readonly cluster: Cluster; readonly settings: DeclaredCluster },
+): Promise<string | undefined> {
+  const { name, cluster, next } = change;
+  const failClosed = connectionOf(name, cluster).failClosed === true;
+  const load = (view: View): Promise<Enforcement> => loadEnforcement(fleet, view, failClosed);
+
+  const before = await unlessLost(Promise.all((await listFormerViews(fleet, change)).map(load)));
+  const after = await unlessLost(load(wantedView(next, name, firstLabels(name, cluster))));
+  if (!before || !after) return undefined;
+  return (await findUnrenewedFacts(fleet, { kind: 'apply' }, change, before, after))[0]?.text;
+}
+
+async function loadEnforcement(
+  { archive }: Fleet,
+  { digest, labels }: View,
+  failClosed: boolean,
+): Promise<Enforcement> {
+  return { view: viewOf(await archive.policies(digest), { labels }), failClosed };
+}
+
 /** A correction in Git does not reach a channel that gets its policies by promotion, so the way out is a rollback. */
 function promotionAdvice({ project }: Fleet, { settings }: ClusterChange): string {
   const { channel = project.channel } = settings ?? {};
@@ -117,12 +143,8 @@ async function findRefusals(fleet: Fleet, job: SyncJob, change: ClusterChange): 
   const isUnchanged = failClosed === wasClosed && formerViews.some((view) => isSameView(view, nextView));
   if (isUnchanged && cluster?.facts?.source !== 'live') return [];
 
-  const load = async ({ digest, labels }: View, isClosed: boolean): Promise<Enforcement> => ({
-    view: viewOf(await fleet.archive.policies(digest), { labels }),
-    failClosed: isClosed,
-  });
-  const after = await unlessLost(load(nextView, failClosed));
-  const before = await unlessLost(Promise.all(formerViews.map((view) => load(view, wasClosed))));
+  const after = await unlessLost(loadEnforcement(fleet, nextView, failClosed));
+  const before = await unlessLost(Promise.all(formerViews.map((view) => loadEnforcement(fleet, view, wasClosed))));
   // Nobody can tell what a lost bundle had, and this sync may be the one that restores it.
   if (!before || !after) return [];
 

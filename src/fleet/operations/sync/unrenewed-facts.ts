@@ -45,7 +45,7 @@ export async function findUnrenewedFacts(
   if (refusing.length === 0 || before.some(hasRefused) || (await isUploading(fleet, synced))) return [];
 
   const text = [
-    `${someOf(refusing, 'policies')} would refuse compliant requests from ${FACTS_MAX_AGE_SECONDS / 60} minutes after this sync, because no sender renews the cluster's facts.`,
+    `${someOf(refusing, 'policies')} would refuse compliant requests from ${FACTS_MAX_AGE_SECONDS / 60} minutes after a sync, because no sender renews the cluster's facts.`,
     'Let postern run a sender (docs/guides/facts.md#snapshots), or use live facts (docs/guides/facts.md#live-facts),',
     `or write \`facts: snapshot\` for the cluster and keep \`postern facts watch ${name}\` running,`,
     'or give those policies `failurePolicy: Ignore`',

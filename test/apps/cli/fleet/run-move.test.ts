@@ -56,6 +56,17 @@ describe('a promotion', () => {
     expect(await world.verdict('prod', 'Secret', 'bad')).toBe('refused');
   });
 
+  it('does not close a cluster on facts that nobody renews', async () => {
+    const world = await createWorld({ prod: { channel: 'late' }, dev: { facts: 'snapshot' } });
+    world.project.sealingKey = undefined;
+    await world.sync([MAPS]);
+    await world.sync([MAPS, policy('frozen', "namespaceObject.metadata.name != 'frozen'")]);
+
+    const { out, touched } = await run(world, PROMOTE);
+
+    expect([out, touched]).toEqual([expect.stringMatching(/prod.*frozen would refuse compliant requests/), []]);
+  });
+
   it('says that the channel has moved before it asks any cluster', async () => {
     const world = await beforePromotion();
     const io = testIo();
