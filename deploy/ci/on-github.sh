@@ -39,8 +39,19 @@ start_finish_if_due() {
   local plan status=0
   plan=$(postern sync --refresh --dry-run) || status=$?
 
+  # A run that waits for an approval holds up the queue, and with it each rollback. A renewal is not worth that.
+  if [[ $plan == 'would renew the URLs of '* ]] && needs_approval; then plan=''; fi
+
   if [[ $plan ]]; then gh workflow run "$WORKFLOW" --ref "$GITHUB_REF_NAME" -f action=finish; fi
   return "$status"
+}
+
+# Whether the environment of the job `sync` has a rule that makes it wait. In doubt it has.
+needs_approval() {
+  local rules
+  rules=$(gh api "repos/$GITHUB_REPOSITORY/environments/$ENVIRONMENT" \
+    --jq '[.protection_rules[]? | select(.type != "branch_policy")] | length') || return 0
+  [[ $rules != 0 ]]
 }
 
 start_rollup_if_due() {

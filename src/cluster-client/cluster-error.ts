@@ -1,5 +1,6 @@
 /** Why a call of kubectl failed. This is the one place that reads kubectl's wording; callers branch on the code. */
 import { InputError } from '#engine/diagnostics';
+import { withoutSuffixes } from '#engine/webhook/caller.ts';
 
 /**
  * - `denied`: a policy or a webhook refused the write, or a webhook could not be called.
@@ -79,9 +80,9 @@ export function causeInKubectl(stderr: string): string {
   return kept.join(' ');
 }
 
-/** Errors of webhooks quote their URLs, which hold the cluster's token. */
+/** Errors of webhooks quote their URLs, which hold the cluster's token, and a suffix that is secret too. */
 export function withoutTokens(text: string): string {
-  return text.replace(/(\/v1\/clusters\/[^/\s]+\/)[^/\s]+/g, '$1<token>');
+  return withoutSuffixes(text).replace(/(\/v1\/clusters\/[^/\s]+\/)[^/\s]+/g, '$1<token>');
 }
 
 /** Whether `kubectl get --raw` failed because the API server has no such path. */

@@ -35,6 +35,8 @@ export type WebhookAddress = WebhookTarget & {
    * webhooks do not send all requests that its policies match.
    */
   readonly routing?: string;
+  /** The `suffix` of each URL that names the routing. */
+  readonly suffix?: string | undefined;
 };
 
 export type WebhookOptions = WebhookAddress & Omit<RoutingOptions, 'service'>;
@@ -170,8 +172,8 @@ const encoded = memo<string>(8);
  * and is left out if the name is empty.
  */
 export function clientConfig(address: WebhookAddress, phase: Phase, caller: Caller): ClientConfig {
-  const { caBundle, routing } = address;
-  const last = callerText({ ...caller, ...(routing === undefined ? {} : { routing }) });
+  const { caBundle, routing, suffix } = address;
+  const last = callerText({ ...caller, suffix, ...(routing === undefined ? {} : { routing }) });
   const path = last === '' ? phase : `${phase}/${last}`;
 
   const trust = caBundle === undefined ? {} : { caBundle: encoded(caBundle, () => encodeBase64(encodeUtf8(caBundle))) };

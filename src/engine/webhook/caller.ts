@@ -1,6 +1,6 @@
 /**
- * The last segment of a webhook's URL: `routing-<id>[.open][.pair-<hashes>][.<name of the entry>]`. This module is for the function as
- * well. A function that does not know a word takes it for a part of the entry's name, where unknown words restrict nothing.
+ * The last segment of a webhook's URL: `routing-<id>[.open][.pair-<hashes>][.<name of the entry>][.s-<suffix>]`. This module is for the
+ * function as well. A function that does not know a word takes it for a part of the entry's name, where unknown words restrict nothing.
  */
 import type { Pair } from './pair.ts';
 
@@ -13,6 +13,8 @@ export interface Caller {
   readonly pair?: Pair;
   /** The name of the entry (`entryName`), or `PROBE`. */
   readonly entry: string;
+  /** 32 random hexadecimal digits that change twice a day, so that a leaked URL goes out of date. */
+  readonly suffix?: string | undefined;
 }
 
 /** The name of the entry that only probes reach. */
@@ -21,17 +23,31 @@ export const PROBE = 'probe';
 /** k8s: each segment of a Service's path must be a DNS subdomain. */
 const LONGEST_SEGMENT = 253;
 
-export function callerText({ routing, failsOpen, pair, entry }: Caller): string {
+export function callerText({ routing, failsOpen, pair, entry, suffix }: Caller): string {
   if (routing === undefined) return entry;
   const text = (paired: string): string =>
     [`routing-${routing}`, failsOpen ? 'open' : '', paired, entry].filter((word) => word !== '').join('.');
   const paired = pair ? ['pair', pair.fingerprint, ...pair.open].join('-') : '';
   // Both webhooks must say the pair, or neither: the length is that of the longer one.
   const length = `routing-${routing}.open.${paired}.${entry}`.length;
-  return text(length <= LONGEST_SEGMENT ? paired : '');
+  const plain = text(length <= LONGEST_SEGMENT ? paired : '');
+
+  // An older function recognizes a probe only by the exact name of its entry.
+  const full = suffix && entry !== PROBE ? `${plain}.s-${suffix}` : plain;
+  return full.length <= LONGEST_SEGMENT ? full : plain;
 }
 
 export function parseCaller(text = ''): Caller {
+  const [, plain, suffix] = /^(routing-.+)\.s-([0-9a-f]{32})$/.exec(text) ?? [];
+  return plain === undefined ? parseWithoutSuffix(text) : { ...parseWithoutSuffix(plain), suffix };
+}
+
+/** Removes the suffix from each URL in a text. */
+export function withoutSuffixes(text: string): string {
+  return text.replace(/\.s-[0-9a-f]{32}\b/g, '');
+}
+
+function parseWithoutSuffix(text: string): Caller {
   const [, routing, open, hashes, entry = ''] =
     /^routing-([0-9a-f]+)(\.open)?(?:\.pair-([0-9a-f-]+))?(?:\.(.+))?$/.exec(text) ?? [];
   if (routing === undefined) return { failsOpen: text.split('.').includes('ignore'), entry: text };

@@ -1,5 +1,5 @@
 export { type AccessArgument, type AccessCheck, accessChecksIn } from './access-checks.ts';
-export { type Caller, callerText, PROBE, parseCaller } from './caller.ts';
+export { type Caller, callerText, PROBE, parseCaller, withoutSuffixes } from './caller.ts';
 export { accessWord, carriedAccess } from './carried-access.ts';
 export type {
   ClientConfig,

@@ -92,6 +92,7 @@ export { disconnectCluster, refuseReportedWebhooks, uninstallCluster } from './s
 export { type DirectCluster, type FinishedMove, finishMove, listDirectClusters } from './sync/finish-move.ts';
 export type { SyncRequest } from './sync/plan-channels.ts';
 export { refreshRequest } from './sync/refresh.ts';
+export { renewUrls } from './sync/renew-urls.ts';
 export { undeclaredClusters } from './sync/select-clusters.ts';
 export { type SyncResult, syncFleet } from './sync/sync.ts';
 export { newToken, tokenDigest } from './tokens.ts';

@@ -5,7 +5,6 @@ import { MINUTE_MS, plural } from '#engine/values';
 import {
   type Fleet,
   fleetImpact,
-  refreshRequest,
   type SyncRequest,
   syncFleet,
   undeclaredClusters,
@@ -19,6 +18,7 @@ import { buildBundle } from './build-bundle.ts';
 import { impactOf } from './impact-report.ts';
 import { certifyNewHost, renewCertificate } from './sync-certificate.ts';
 import { checkSyncArguments, SYNC_FLAGS, type SyncArguments } from './sync-flags.ts';
+import { refresh } from './sync-refresh.ts';
 import { syncReport } from './sync-report.ts';
 import { printRoles } from './sync-roles.ts';
 
@@ -52,7 +52,7 @@ export const sync: Verb = defineVerb({
     if (args.given('roles')) return printRoles(args, selector, io);
 
     const opened = await fleetOf(args, io);
-    if (args.given('refresh')) return refresh(opened, args, io);
+    if (args.given('refresh')) return refresh(opened, args, io, (request) => syncAndReport(opened, request, args, io));
 
     const say = (args.text('output') ?? 'text') === 'text' ? io.out : io.err;
     const built = await buildBundle(opened, args, say, io);
@@ -73,15 +73,6 @@ export const sync: Verb = defineVerb({
     return run(args.given('adopt') ? await adopt(opened, isDryRun, say) : opened);
   },
 });
-
-/** The standard output stays empty if nothing is due, so a job without the key can tell whether to start one with it. */
-async function refresh(fleet: Fleet, args: SyncArguments, io: Io): Promise<ExitCode> {
-  const request = await refreshRequest(fleet, args.text('out') ?? fleet.project.out);
-  if (request.only?.length || args.text('output') === 'json') return syncAndReport(fleet, request, args, io);
-
-  io.err('no cluster needs a refresh\n');
-  return 0;
-}
 
 /** `ofSources` are warnings from standard error, which a plan in Markdown or JSON repeats, because it is read alone. */
 async function syncAndReport(

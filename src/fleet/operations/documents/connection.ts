@@ -43,6 +43,10 @@ const RECORD = v.object({
   uid: v.exactOptional(v.string()),
   /** The newest token is derived from this and the signing key. */
   salt: v.exactOptional(v.string()),
+  /** The suffixes of URLs that count, the newest last. `''` stands for URLs without one (suffixes.ts). */
+  suffixes: v.exactOptional(v.array(v.string())),
+  /** The half day in which the newest suffix was made, counted from the epoch. */
+  suffixPeriod: v.exactOptional(v.number()),
   /** For a joined cluster: the digest in `tokens` that is not the cluster's, but that of the command's own probes. */
   callerDigest: v.exactOptional(v.string()),
   /** The key of the facts sender is derived from this and the signing key. */

@@ -15,6 +15,7 @@ import { existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import { askFunction } from '../documents/deployed.ts';
 import { leakProblem, readClustersWithLeaked } from '../documents/leaked-clusters.ts';
+import { isRenewalOverdue } from '../documents/suffixes.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { findOriginals, type OriginalSource } from '../objects/originals.ts';
@@ -151,6 +152,9 @@ function failuresOrSummary(findings: readonly HealthFinding[]): readonly HealthF
   return failed.length > 0 ? failed : [{ check: 'store', result: 'ok', message }];
 }
 
+const OVERDUE_URLS =
+  'its URLs have not been renewed for three days, so one that has leaked still gets messages. `postern sync --refresh --dry-run` says what is in the way';
+
 /**
  * Reads a cluster's state, and returns its checks in the order in which they are printed. If this rejects, the cluster
  * gets one failed check `store` in their place.
@@ -189,6 +193,7 @@ async function clusterChecks(
     ...suspensionLines([[name, cluster]], fleet.now()).map((text) => warningCheck('suspension', text)),
     ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', formatShortWarning(warning))),
     ...(olderPods ? [warningCheck('version', olderPods)] : []),
+    ...(isRenewalOverdue(connectionOf(name, cluster).record, fleet.now()) ? [warningCheck('url', OVERDUE_URLS)] : []),
     ...(health.lacksSender && !unmet.some(({ type }) => type === 'facts') ? [unrenewedCheck(name)] : []),
     ...snapshotChecks(state.observed),
     ...(await missingParams(fleet, state, client)).map((text) => warningCheck('param', text)),

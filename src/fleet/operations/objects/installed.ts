@@ -17,7 +17,7 @@ import {
   type WebhookConfiguration,
 } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
-import { parseCaller } from '#engine/webhook';
+import { PROBE, parseCaller } from '#engine/webhook';
 import { isDigest } from '#runtime/bundle';
 import { tokenDigest } from '../tokens.ts';
 import { isOwn, REVIEW_PATH } from './objects.ts';
@@ -84,6 +84,8 @@ export interface Installed {
   readonly tokenDigests: readonly string[];
   /** The ids of the routings in the webhooks' URLs, each once. `undefined` stands for URLs that name no routing. */
   readonly routings: readonly (string | undefined)[];
+  /** The suffixes in the URLs, each once, with `''` for none. The probe's URL has none, and does not count. */
+  readonly suffixes: readonly string[];
   /** The other cluster's name, if the configuration `postern` calls the function in the name of another cluster. */
   readonly otherName: string | undefined;
   /** The address that the configuration `postern-preflight` calls, while that exists. */
@@ -140,7 +142,7 @@ export function installedAmong(all: readonly WebhookConfiguration[], name: strin
     .flatMap((configuration) =>
       (configuration.webhooks ?? []).flatMap(({ clientConfig: { url, service } }) => {
         const [, cluster, token = '', caller] = REVIEW_PATH.exec(url ?? service?.path ?? '') ?? [];
-        return cluster === undefined ? [] : [{ configuration, cluster, token, routing: parseCaller(caller).routing }];
+        return cluster === undefined ? [] : [{ configuration, cluster, token, ...parseCaller(caller) }];
       }),
     );
 
@@ -150,6 +152,7 @@ export function installedAmong(all: readonly WebhookConfiguration[], name: strin
     tokens: [...new Set(clusterCalls.map(({ token }) => token))],
     tokenDigests: [...new Set(clusterCalls.map(({ token }) => (isDigest(token) ? token : tokenDigest(token))))],
     routings: [...new Set(clusterCalls.map(({ routing }) => routing))],
+    suffixes: [...new Set(clusterCalls.flatMap(({ entry, suffix = '' }) => (entry === PROBE ? [] : [suffix])))],
     otherName: calls.find(({ cluster, configuration }) => cluster !== name && configuration.metadata.name === 'postern')
       ?.cluster,
     preflightAddress: webhookEndpointOf(all.filter(({ metadata }) => metadata.name === PREFLIGHT))?.address,

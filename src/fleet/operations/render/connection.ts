@@ -14,6 +14,7 @@ import {
   webhookSettingsOf,
 } from '#fleet/project';
 import { type ClusterRecord, type Connection, connectionOf, isAudited } from '../documents/connection.ts';
+import { needsNewSuffix, withNewSuffix } from '../documents/suffixes.ts';
 import { handWrittenIn } from '../objects/hand-written.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { isSameLabels } from '../rollout/views.ts';
@@ -131,7 +132,8 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
   return {
     // These fields are decided anew by each sync, here or in render.ts. Any other field keeps its value until it is
     // overwritten.
-    ...without(known, 'uid', 'hasSender', 'senderKey', 'out', 'unwritten', 'ownerLabel', 'recipe', 'callerDigest'),
+    ...without(known, 'uid', 'hasSender', 'senderKey', 'out', 'unwritten', 'ownerLabel', 'recipe', 'callerDigest', 'suffixes'),
+    ...nextSuffixes(input, known),
     firstLabels: published.first,
     salt: secrets.salt,
     ...(callerDigest && { callerDigest }),
@@ -145,6 +147,15 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
     ...(handWritten !== undefined && { handWritten }),
     ...(forgets && published.previous && { forgotten: published.previous.digest }),
   };
+}
+
+/** Decides `suffixes` of the next record. Nobody renews the URLs of a file of `connect`, or of hand-written webhooks. */
+function nextSuffixes({ request, observed: { installed }, now }: RenderInput, known: ClusterRecord): ClusterRecord {
+  if (request.delivery.kind === 'by-hand' || installed?.routings.includes(undefined)) return {};
+
+  const seen = installed?.suffixes ?? [];
+  if (request.newSuffix && needsNewSuffix(known, seen, now)) return withNewSuffix(known, seen, request.newSuffix, now);
+  return known.suffixes ? { suffixes: known.suffixes } : {};
 }
 
 /** Decides `handWritten` of the next record. Webhooks that were seen count for more than what was known before. */

@@ -57,6 +57,8 @@ export interface ClusterRequest extends ClusterMode {
   readonly isNewContext?: boolean;
   /** Makes a new token. */
   readonly rotates?: boolean;
+  /** A random suffix, which the URLs get if they are due for a new one. Without it, they keep the newest. */
+  readonly newSuffix?: string;
   /** The command is one for incidents, so it gives the cluster no new default (documents/defaults.ts). */
   readonly isIncident?: boolean;
   /** `connect -o json`: the user writes the webhooks by hand. */

@@ -73,7 +73,9 @@ export function renderCluster(input: RenderInput): WantedState {
   const copy = copyStageOf(input);
   const reserve = copy.hasCopy ? reserveOf(input, document, stage.keepsWebhooks) : undefined;
   const declaredAddress = addressOf({ ...input, ...request, token: input.secrets.token }, connection, made.id);
-  const address = copy.heldEndpoint ? heldAddress(input, copy.heldEndpoint, made.id) : declaredAddress;
+  const endpoint = copy.heldEndpoint ? heldAddress(input, copy.heldEndpoint, made.id) : declaredAddress;
+  const suffix = connection.record.suffixes?.at(-1);
+  const address = { ...endpoint, ...(suffix && { suffix }) };
   // While the webhooks stay at their old address, an extra configuration lets the sender probe the new one.
   const preflight = copy.heldEndpoint
     ? [{ object: preflightConfiguration(declaredAddress, connection), comments: [] }]

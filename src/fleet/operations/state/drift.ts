@@ -118,7 +118,10 @@ function expectedWebhooks(input: WebhooksInput, labels: Labels): ExpectedWebhook
     connection,
     input.routingId,
   );
-  const configurations = clusterConfigurations(routing, address, undefined, installed.configurations.some(isLate));
+  // An older suffix is no edit.
+  const suffix = installed.suffixes.find(Boolean);
+  const hasLate = installed.configurations.some(isLate);
+  const configurations = clusterConfigurations(routing, { ...address, suffix }, undefined, hasLate);
   return { settings, connection, configurations };
 }
 

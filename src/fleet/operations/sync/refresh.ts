@@ -24,6 +24,11 @@ import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
 import { findHandEdit } from './only-revision.ts';
 import type { SyncRequest } from './plan-channels.ts';
 
+export interface RefreshRequest extends SyncRequest {
+  /** The webhooks of the clusters that it does not select, as far as they could be read. */
+  readonly others: ReadonlyMap<string, Installed>;
+}
+
 /**
  * Builds the request for a sync that publishes nothing. It selects the clusters whose webhooks or native copies have an
  * expired exception or lack a promotion or a rollback, and those whose files wait for another sync. It never selects a
@@ -31,26 +36,28 @@ import type { SyncRequest } from './plan-channels.ts';
  *
  * Building it needs no signing key, and takes the policies from the store. Throws `InputError` if nothing is published.
  */
-export async function refreshRequest(fleet: Fleet, out: string | undefined): Promise<SyncRequest> {
+export async function refreshRequest(fleet: Fleet, out: string | undefined): Promise<RefreshRequest> {
   const { project, store, archive } = fleet;
   const delivery = deliveryTo(out);
   const { digest } = (await existingChannel(store, project.channel)).channel;
 
   const { clusters } = await readClusters(store);
   const declared = [...clusters].filter(([name]) => declaredIn(project, name));
-  const due = await pMap(
-    declared,
-    async ([name, cluster]) => ((await isDue(fleet, name, cluster, delivery)) ? [name] : []),
-    IN_PARALLEL,
-  );
+  const others = new Map<string, Installed>();
+  const selectIfDue = async ([name, cluster]: readonly [string, Cluster]): Promise<readonly string[]> => {
+    const webhooks = await readWebhooks(fleet, name, cluster, delivery);
+    if (webhooks && (await isDue(fleet, name, cluster, delivery, webhooks))) return [name];
+    if (webhooks) others.set(name, webhooks);
+    return [];
+  };
+  const due = await pMap(declared, selectIfDue, IN_PARALLEL);
 
   const [compiled, bundle] = await Promise.all([archive.policies(digest), fetchBundle(store, digest)]);
-  return { compiled, bundle, out, keepsChannels: true, only: due.flat() };
+  return { compiled, bundle, out, keepsChannels: true, only: due.flat(), others };
 }
 
-async function isDue(fleet: Fleet, name: string, cluster: Cluster, delivery: SyncDelivery): Promise<boolean> {
-  const webhooks = await readWebhooks(fleet, name, cluster, delivery);
-  if (!webhooks || isSuspended(webhooks)) return false;
+async function isDue(fleet: Fleet, name: string, cluster: Cluster, delivery: SyncDelivery, webhooks: Installed): Promise<boolean> {
+  if (isSuspended(webhooks)) return false;
 
   const isWaiting =
     delivery.kind === 'export' && (await fleet.readFile(join(delivery.folder, name, WAITING))) !== undefined;

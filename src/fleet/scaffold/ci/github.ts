@@ -7,6 +7,7 @@ import { INPUTS, INPUTS_WITH_ROLL_UP } from './github-inputs.ts';
 import { fleetJobs, ROLLS_UP, SCHEDULED, testJob } from './github-jobs.ts';
 import { ACTIONS, expression } from './github-steps.ts';
 import { inlineShortCollections, yamlText } from './layout.ts';
+import { environmentOf } from './scripts.ts';
 
 /**
  * Comments for the readers of the file, by the text that they follow. zizmor asks for the reason of each
@@ -34,7 +35,8 @@ export function workflowText(values: ProjectValues, deployment: Deployment | und
   const names = namesOf(name);
 
   // A project with a branch or a name can share its repository with other workflows, so it has names of its own.
-  const [prefix, environment] = branch || name ? [names.prefix, names.id] : ['', 'production'];
+  const prefix = branch || name ? names.prefix : '';
+  const environment = environmentOf(values);
   const cloud = ciCloudOf(address.scheme, names, prefix);
   const jobs = cloud ? fleetJobs({ values, cloud, deployment, environment }) : { test: testJob(values) };
 

@@ -20,6 +20,11 @@ export const POLICY_ACTIONS: readonly string[] = ['suspend-policy', 'resume-poli
 /** The action that rolls up records. It has its own job, which gets no signing key, and for which no sync waits. */
 export const ROLL_UP_ACTION = 'roll-up';
 
+/** Names GitHub's environment whose jobs may sign and deploy. */
+export function environmentOf({ branch, name }: ProjectValues): string {
+  return branch || name ? namesOf(name).id : 'production';
+}
+
 export function jobCommand(job: 'test' | 'plan' | 'sync' | 'doctor' | 'alarm' | 'rollup'): string {
   return `bash postern/ci/job.sh ${job}`;
 }
@@ -28,12 +33,14 @@ export function jobCommand(job: 'test' | 'plan' | 'sync' | 'doctor' | 'alarm' | 
  * Builds the text of `postern/ci/project.sh`, whose variables the scripts of `deploy/ci` read.
  * test/fleet/scaffold/ci/scripts.test.ts checks that both have the same names.
  */
-export function projectScript({ name, address, out = '', branch = '', defaultBranch }: ProjectValues): string {
+export function projectScript(values: ProjectValues): string {
+  const { name, address, out = '', branch = '', defaultBranch } = values;
   const { id, prefix, workflow, dataset } = namesOf(name);
   const variables = {
     ID: id,
     PREFIX: prefix,
     WORKFLOW: `${workflow}.yml`,
+    ENVIRONMENT: environmentOf(values),
     DATASET: dataset,
     SCHEME: address.scheme,
     ACCOUNT: address.account,

@@ -7,11 +7,12 @@
  */
 import type { Context, MiddlewareHandler } from 'hono';
 import { parseCaller } from '#engine/webhook';
-import { rejectionResponse } from '#runtime/admission';
+import { NOT_FOUND, rejectionResponse } from '#runtime/admission';
 import { orAfter } from '#runtime/facts';
 import { deadlineOf } from '../deadline.ts';
 import { isHttpError } from '../decider/answer.ts';
 import type { Instance } from '../instance.ts';
+import { hasOutdatedUrl, withoutTexts } from '../steps/outdated-url.ts';
 import { reviewSteps } from '../steps/review-steps.ts';
 import { type InBackground, isProbe, type ReviewResult, type WebhookCall } from '../steps/webhook-call.ts';
 import { recordPostponed, recordReview } from '../telemetry/record-review.ts';
@@ -41,6 +42,13 @@ export function createReviewRoute(instance: Instance): (context: Context) => Pro
     // Other reviews can be waiting for a download that this one has begun. On Workers, it would stop with the response.
     const downloading = platform.sharesReads ? undefined : waitUntil && downloads.settled();
     if (downloading) inBackground(downloading);
+
+    // A 404 must be the same for all callers, or it would tell which clusters exist.
+    const isUnknownCaller = isHttpError(result) && result.rejection === NOT_FOUND;
+    if (!isUnknownCaller && hasOutdatedUrl(clusters.peek(review.cluster), review)) {
+      instance.metrics.refused(review.cluster);
+      return responseOf(instance, withoutTexts(result));
+    }
 
     // The API server will repeat a postponed call (`steps/repeat-call.ts`), and only that repetition is a review.
     if (result.kind === 'postponed') {

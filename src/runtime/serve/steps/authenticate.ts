@@ -12,6 +12,7 @@ import { createTokenCheck, NO_TOKENS } from '../http/token.ts';
 import type { Instance } from '../instance.ts';
 import { storeRejection } from '../telemetry/store-failures.ts';
 import { createThrottledCounter } from '../telemetry/throttled-counter.ts';
+import { hasOutdatedUrl } from './outdated-url.ts';
 import { isProbe, type WebhookCall } from './webhook-call.ts';
 
 export interface Authenticator {
@@ -53,8 +54,8 @@ export function createAuthenticator({ clusters, metrics, log, now, refreshSecond
     let state = await waits.during('store', () => clusters.current(cluster, deadline - now(), ageSeconds));
     let hasValidToken = await hasToken(state, token);
 
-    // Read the store again, unless that was just done: somebody may have rotated the token since the state was read.
-    if (!hasValidToken && state.document) {
+    // Read the store again, unless that was just done: the token or the suffix may be newer than the state.
+    if ((!hasValidToken || hasOutdatedUrl(state, review)) && state.document) {
       state = await waits.during('store', () => clusters.current(cluster, deadline - now(), RECHECK_SECONDS));
       hasValidToken = await hasToken(state, token);
     }

@@ -5,6 +5,7 @@ import type { Instance } from '../instance.ts';
 import type { Revision } from './find-revision.ts';
 import { decideWithFreshFacts } from './fresh-facts.ts';
 import { withLateFactsWarning } from './late-facts.ts';
+import { hasOutdatedUrl } from './outdated-url.ts';
 import { isLargeBody } from './review-body.ts';
 import { logShadow } from './shadow.ts';
 import type { Unfinished } from './shed.ts';
@@ -35,7 +36,7 @@ export async function reachVerdict(
   // policies, it gets the facts that the verdict has used.
   const { shadow } = revision.served;
   const leftMs = review.deadline - instance.now();
-  if (shadow !== undefined && !task.probe && leftMs > 0)
+  if (shadow !== undefined && !task.probe && leftMs > 0 && !hasOutdatedUrl(revision.state, review))
     await inBackground(logShadow(instance, attempt, shadow, leftMs));
 
   // Add the warnings about late facts, and those of suspended policies.

@@ -1,0 +1,172 @@
+/** `sync --refresh` renews the URLs of webhooks, so that a leaked one gets no messages after about a day. */
+import { describe, expect, it } from 'vitest';
+import { refresh } from '#apps/cli/fleet/sync-refresh.ts';
+import { fleetStatus, suspendCluster, syncFleet } from '#fleet/operations';
+import { exportedFleet } from '../../../fleet/operations/exported-fleet.ts';
+import { createWorld } from '../../../fleet/operations/world.ts';
+import { testIo } from '../../../support/fake-io.ts';
+import { mutation, NOT_BAD, object, policy, requestOf } from '../../../support/fixtures/manifests.ts';
+
+const MESSAGE = 'ask the network team';
+const POLICIES = [
+  policy('maps', NOT_BAD, { spec: { validations: [{ expression: NOT_BAD, message: MESSAGE, reason: 'Forbidden' }] } }),
+  mutation('mark'),
+];
+const HALF_DAY = 12 * 3600;
+const VALIDATING = 'ValidatingWebhookConfiguration postern';
+const RENEWED = 'renewed the URLs of prod\n';
+
+async function runRefresh(fleet, ...flags) {
+  const io = testIo();
+  const args = { given: (flag) => flags.includes(flag), text: () => undefined };
+  const code = await refresh(fleet, args, io, async (request) => syncFleet(fleet, request).then(() => 0));
+  return { code, out: io.output(), err: io.errors() };
+}
+
+function urlsOf({ objects }) {
+  const webhooks = [...objects.values()].flatMap((one) => one.webhooks ?? []);
+  const urls = webhooks.map(({ clientConfig }) => clientConfig.url).filter((url) => !url.endsWith('.probe'));
+  return Object.fromEntries(['mutate', 'validate'].map((phase) => [phase, urls.find((url) => url.includes(`/${phase}/`))]));
+}
+
+async function call(world, url) {
+  const request = requestOf(object('ConfigMap', 'bad'));
+  const body = JSON.stringify({ kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', request });
+  const headers = { 'content-type': 'application/json', 'content-length': String(body.length) };
+  const response = await world.app.fetch(new Request(url, { method: 'POST', headers, body }), { source: '203.0.113.7' });
+  return response.ok ? (await response.json()).response : { http: response.status, text: await response.text() };
+}
+
+const messageAt = async (world, url) => JSON.stringify(await call(world, url)).includes(MESSAGE);
+
+async function synced() {
+  const world = await createWorld({ prod: {} });
+  await world.sync(POLICIES);
+  const later = async (seconds = HALF_DAY, ...flags) => {
+    world.tick(seconds);
+    world.writes.length = 0;
+    const result = await runRefresh(world.fleet(), ...flags);
+    world.tick();
+    return result;
+  };
+  return { world, prod: world.cluster('prod'), later };
+}
+
+describe('in a cluster of a direct sync', () => {
+  it('a URL keeps its verdict and its patch after two renewals, but gets no message and leaves no log', async () => {
+    const { world, prod, later } = await synced();
+    await later();
+    const leaked = urlsOf(prod);
+    const { patch } = await call(world, leaked.mutate);
+
+    expect(await later()).toEqual({ code: 0, out: RENEWED, err: '' });
+    expect(await messageAt(world, leaked.validate)).toBe(true);
+    await later();
+
+    const logged = [];
+    world.onLog = (record) => logged.push(record.event);
+    expect(await call(world, leaked.validate)).toEqual({
+      uid: expect.any(String),
+      allowed: false,
+      status: { code: 403, reason: 'Forbidden', message: expect.stringContaining('out of date: run `postern sync`') },
+    });
+    expect(await call(world, leaked.mutate)).toMatchObject({ allowed: true, patch });
+    expect(logged).not.toContain('review');
+    expect(await messageAt(world, urlsOf(prod).validate)).toBe(true);
+    expect((await fleetStatus(world.fleet(), true)).clusters[0].state).toBe('enforcing');
+  });
+
+  it('a shortened URL is out of date too, and a wrong token gets its usual answer', async () => {
+    const { world, prod, later } = await synced();
+    await later();
+    await later();
+    const url = urlsOf(prod).validate;
+
+    const shortened = [/\.s-\w+$/, /\.[^/]+$/, /\/[^/]+$/].map((end) => url.replace(end, ''));
+    expect(await Promise.all(shortened.map((one) => messageAt(world, one)))).toEqual([false, false, false]);
+    const wrongToken = shortened[0].replace(/prod\/\w+/, `prod/${'0'.repeat(64)}`);
+    expect(await call(world, wrongToken)).toEqual(await call(world, wrongToken.replace('/prod/', '/unknown/')));
+  });
+
+  it('a renewal is due once in a half day, not in the hour after a change, and a dry run only prints it', async () => {
+    const { world, later } = await synced();
+    expect((await later(60)).out).toBe('');
+
+    expect((await later(3600, 'dry-run')).out).toBe('would renew the URLs of prod\n');
+    expect(world.writes).toEqual([]);
+    expect([(await later(1)).out, (await later(3600)).out, (await later()).out]).toEqual([RENEWED, '', RENEWED]);
+  });
+
+  it('a plain sync keeps the URLs', async () => {
+    const { world, later } = await synced();
+    await later();
+    world.tick(2 * HALF_DAY);
+
+    expect((await world.sync(POLICIES)).clusters[0].actions).toEqual([]);
+  });
+
+  it.each([
+    ['webhooks that were opened by hand', ({ prod }) => Object.assign(prod.objects.get(VALIDATING).webhooks[0], { failurePolicy: 'Ignore' })],
+    ['a setting that is not synced', ({ world }) => Object.assign(world.project.clusters.prod, { timeoutSeconds: 9 })],
+    ['a suspension', ({ world, prod }) => suspendCluster(prod.client, 'prod', world.sleep)],
+  ])('%s stay as they are', async (_, change) => {
+    const fleet = await synced();
+    await change(fleet);
+
+    expect(await fleet.later()).toMatchObject({ code: 0, out: '' });
+    expect(fleet.world.writes).toEqual([]);
+  });
+
+  it('a restored cluster keeps its verdicts, and gets its messages back with the next refresh', async () => {
+    const { world, prod, later } = await synced();
+    await later();
+    const backup = structuredClone([...prod.objects.values()].filter(({ webhooks }) => webhooks));
+    await later();
+    await later();
+    prod.put(...backup);
+
+    const deny = () => prod.create(object('ConfigMap', 'bad'));
+    expect(await deny()).toMatchObject({ allowed: false, message: expect.stringContaining('not shown') });
+    await later(1);
+    expect(await deny()).toMatchObject({ allowed: false, message: expect.stringContaining(MESSAGE) });
+  });
+
+  it('every URL gets its messages while the store fails, and after `connect`', async () => {
+    const { world, prod, later } = await synced();
+    const leaked = urlsOf(prod).validate;
+    await later();
+    await later();
+    expect(await messageAt(world, leaked)).toBe(false);
+
+    for (const key of ['head.json', 'clusters/prod.json']) world.unavailable.add(key);
+    world.tick(5);
+    expect(await messageAt(world, leaked)).toBe(true);
+
+    world.unavailable.clear();
+    delete world.project.clusters.prod;
+    await world.connect('prod');
+    world.tick(60);
+    expect(await messageAt(world, urlsOf(prod).validate)).toBe(true);
+  });
+});
+
+it('an export gets no further suffix while its files are not applied, and is never pending for one', async () => {
+  const { world, prod, ci, join, deliver, deliverInStages, report, status, textOf } = await exportedFleet();
+  await join();
+  await deliverInStages(POLICIES);
+  const leaked = urlsOf(prod).validate;
+  const later = async () => {
+    world.tick(HALF_DAY);
+    await report();
+    return (await runRefresh(ci())).out;
+  };
+
+  expect([await later(), await later(), await later()]).toEqual([RENEWED, '', '']);
+  expect([await messageAt(world, leaked), (await status()).state]).toEqual([true, 'enforcing']);
+  expect(await textOf('WAITING')).toBeUndefined();
+
+  await deliver();
+  expect(await later()).toBe(RENEWED);
+  world.tick();
+  expect([await messageAt(world, leaked), await messageAt(world, urlsOf(prod).validate)]).toEqual([false, true]);
+});
