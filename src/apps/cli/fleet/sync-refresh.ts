@@ -27,7 +27,9 @@ export async function refresh(
     if (failure !== undefined && !delivered) io.err(`${oneLine(`the URLs of ${name} are not renewed: ${failure}`)}\n`);
 
   // deploy/ci/on-github.sh recognizes this line of a dry run.
-  const renewed = results.filter(({ failure, delivered }) => failure === undefined || delivered).map(({ name }) => name);
+  const renewed = results
+    .filter(({ failure, delivered }) => failure === undefined || delivered)
+    .map(({ name }) => name);
   const line = `${isDryRun ? 'would renew' : 'renewed'} the URLs of ${someOf(renewed, 'clusters')}\n`;
   if (renewed.length > 0) (isJson ? io.err : io.out)(line);
   else if (!needsSync && !isJson) io.err('no cluster needs a refresh\n');

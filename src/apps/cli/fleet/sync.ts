@@ -2,13 +2,7 @@
 
 import type { ExitCode, Io } from '#authoring/output';
 import { MINUTE_MS, plural } from '#engine/values';
-import {
-  type Fleet,
-  fleetImpact,
-  type SyncRequest,
-  syncFleet,
-  undeclaredClusters,
-} from '#fleet/operations';
+import { type Fleet, fleetImpact, type SyncRequest, syncFleet, undeclaredClusters } from '#fleet/operations';
 import { declareClusters, refuseBroken, withDefaultSettings } from '#fleet/project';
 import { fleetOf } from '../fleet-flags.ts';
 import { withMoveWarnings } from '../migrate/move-warnings.ts';

@@ -132,7 +132,18 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
   return {
     // These fields are decided anew by each sync, here or in render.ts. Any other field keeps its value until it is
     // overwritten.
-    ...without(known, 'uid', 'hasSender', 'senderKey', 'out', 'unwritten', 'ownerLabel', 'recipe', 'callerDigest', 'suffixes'),
+    ...without(
+      known,
+      'uid',
+      'hasSender',
+      'senderKey',
+      'out',
+      'unwritten',
+      'ownerLabel',
+      'recipe',
+      'callerDigest',
+      'suffixes',
+    ),
     ...nextSuffixes(input, known),
     firstLabels: published.first,
     salt: secrets.salt,

@@ -56,7 +56,13 @@ export async function refreshRequest(fleet: Fleet, out: string | undefined): Pro
   return { compiled, bundle, out, keepsChannels: true, only: due.flat(), others };
 }
 
-async function isDue(fleet: Fleet, name: string, cluster: Cluster, delivery: SyncDelivery, webhooks: Installed): Promise<boolean> {
+async function isDue(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  delivery: SyncDelivery,
+  webhooks: Installed,
+): Promise<boolean> {
   if (isSuspended(webhooks)) return false;
 
   const isWaiting =

@@ -1,7 +1,7 @@
 /** `sync --refresh` renews the URLs of webhooks, so that a leaked one gets no messages after about a day. */
 import { describe, expect, it } from 'vitest';
 import { refresh } from '#apps/cli/fleet/sync-refresh.ts';
-import { fleetStatus, suspendCluster, syncFleet } from '#fleet/operations';
+import { diagnose, fleetStatus, suspendCluster, syncFleet } from '#fleet/operations';
 import { exportedFleet } from '../../../fleet/operations/exported-fleet.ts';
 import { createWorld } from '../../../fleet/operations/world.ts';
 import { testIo } from '../../../support/fake-io.ts';
@@ -26,14 +26,18 @@ async function runRefresh(fleet, ...flags) {
 function urlsOf({ objects }) {
   const webhooks = [...objects.values()].flatMap((one) => one.webhooks ?? []);
   const urls = webhooks.map(({ clientConfig }) => clientConfig.url).filter((url) => !url.endsWith('.probe'));
-  return Object.fromEntries(['mutate', 'validate'].map((phase) => [phase, urls.find((url) => url.includes(`/${phase}/`))]));
+  return Object.fromEntries(
+    ['mutate', 'validate'].map((phase) => [phase, urls.find((url) => url.includes(`/${phase}/`))]),
+  );
 }
 
 async function call(world, url) {
   const request = requestOf(object('ConfigMap', 'bad'));
   const body = JSON.stringify({ kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', request });
   const headers = { 'content-type': 'application/json', 'content-length': String(body.length) };
-  const response = await world.app.fetch(new Request(url, { method: 'POST', headers, body }), { source: '203.0.113.7' });
+  const response = await world.app.fetch(new Request(url, { method: 'POST', headers, body }), {
+    source: '203.0.113.7',
+  });
   return response.ok ? (await response.json()).response : { http: response.status, text: await response.text() };
 }
 
@@ -97,6 +101,17 @@ describe('in a cluster of a direct sync', () => {
     expect([(await later(1)).out, (await later(3600)).out, (await later()).out]).toEqual([RENEWED, '', RENEWED]);
   });
 
+  it('doctor warns once the renewals have stopped for three days', async () => {
+    const { world, later } = await synced();
+    await later();
+    const warnsAfter = async (halfDays) => {
+      world.tick(halfDays * HALF_DAY);
+      return JSON.stringify(await diagnose(world.fleet())).includes('not been renewed for three days');
+    };
+
+    expect([await warnsAfter(6), await warnsAfter(1)]).toEqual([false, true]);
+  });
+
   it('a plain sync keeps the URLs', async () => {
     const { world, later } = await synced();
     await later();
@@ -106,7 +121,10 @@ describe('in a cluster of a direct sync', () => {
   });
 
   it.each([
-    ['webhooks that were opened by hand', ({ prod }) => Object.assign(prod.objects.get(VALIDATING).webhooks[0], { failurePolicy: 'Ignore' })],
+    [
+      'webhooks that were opened by hand',
+      ({ prod }) => Object.assign(prod.objects.get(VALIDATING).webhooks[0], { failurePolicy: 'Ignore' }),
+    ],
     ['a setting that is not synced', ({ world }) => Object.assign(world.project.clusters.prod, { timeoutSeconds: 9 })],
     ['a suspension', ({ world, prod }) => suspendCluster(prod.client, 'prod', world.sleep)],
   ])('%s stay as they are', async (_, change) => {
@@ -118,7 +136,7 @@ describe('in a cluster of a direct sync', () => {
   });
 
   it('a restored cluster keeps its verdicts, and gets its messages back with the next refresh', async () => {
-    const { world, prod, later } = await synced();
+    const { prod, later } = await synced();
     await later();
     const backup = structuredClone([...prod.objects.values()].filter(({ webhooks }) => webhooks));
     await later();
