@@ -27,7 +27,13 @@ const SHARED_KINDS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Besides webhook configurations, the kinds with lists that an apply merges, such as conditions and variables. */
-const MERGED_KINDS = ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding', 'Deployment'];
+const MERGED_KINDS = [
+  'MutatingAdmissionPolicy',
+  'MutatingAdmissionPolicyBinding',
+  'ValidatingAdmissionPolicy',
+  'ValidatingAdmissionPolicyBinding',
+  'Deployment',
+];
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 /** k8s: all annotations of an object may have 256 KiB. The rest is for those of others. */

@@ -17,6 +17,7 @@ import {
   type Fleet,
   foreignPolicies,
   type Installed,
+  isMutatingCopy,
   iso,
   nativeObjectsIn,
   observe,
@@ -64,9 +65,8 @@ export async function sendProbe(
   // LimitRanges matter only if postern sees another webhook's sidecar before that has got their defaults.
   const limitRanges =
     seesFreshSidecars(neighbours, installed) && (await defaultingLimitRanges(client).catch(() => undefined));
-  const objects = [...installed.configurations.map(configurationAsJson), ...(await nativeObjectsIn(client))].map(
-    reportedFields,
-  );
+  const natives = await nativeObjectsIn(client, kubernetes);
+  const objects = [...installed.configurations.map(configurationAsJson), ...natives].map(reportedFields);
 
   const probed = await probeCluster(client, 'installed', PROBE_FORMAT);
   const last = await lastReport(fleet, name, cluster);
@@ -83,7 +83,8 @@ export async function sendProbe(
       provider,
       probed,
       ...(await preflightOf(client, installed)),
-      objects,
+      objects: objects.filter((object) => !isMutatingCopy(object)),
+      mutatingCopies: objects.filter(isMutatingCopy),
       foreign: await foreignOf(client),
       neighbours,
       ...(limitRanges && { limitRanges }),

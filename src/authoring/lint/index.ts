@@ -1,3 +1,4 @@
+export { chooseCopiedMutations } from './copied-mutations.ts';
 export { deadRules } from './dead-rules.ts';
 export { ERROR_TRAPS, findErrorHints } from './error-hints.ts';
 export { fleetSlips } from './fleet-slips.ts';

@@ -4,16 +4,15 @@
  * still depend on the patch.
  */
 
-import { type AssumedCluster, buildRequest, type Kinds, type Simulation, simulate } from '#authoring/simulate';
+import { type AssumedCluster, type Simulation, simulate } from '#authoring/simulate';
 import { readTestObjects, type TestText } from '#authoring/simulate/samples';
 import type { PatchDependency } from '#compiler/webhook';
-import { InputError } from '#engine/diagnostics';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { allPolicies, type CompiledPolicies } from '#engine/policy';
 import { type JsonObject, memoFor, objectAt, stringifyJson } from '#engine/values';
 import { TEAM_NAMESPACE } from './own-requests.ts';
 import { podsPatchedBy, simpleObjects } from './simple-objects.ts';
-import { ANY_REGISTRY, inEveryNamespace, runnerOf } from './trial-runs.ts';
+import { ANY_REGISTRY, buildCreation, inEveryNamespace, runnerOf } from './trial-runs.ts';
 
 export interface RepairedObject {
   readonly manifest: JsonObject;
@@ -103,13 +102,4 @@ function readSamples(file: TestText, simulation: Simulation): readonly Sample[] 
     );
     return { manifest, place, request, cluster: facts };
   });
-}
-
-function buildCreation(test: JsonObject, kinds: Kinds): AdmissionRequest | undefined {
-  try {
-    return buildRequest(test, kinds);
-  } catch (error) {
-    if (error instanceof InputError) return undefined;
-    throw error;
-  }
 }

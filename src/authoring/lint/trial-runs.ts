@@ -1,6 +1,7 @@
 /** Runs policies on requests that `lint` makes up. */
 
-import { type AssumedCluster, assumedCluster } from '#authoring/simulate';
+import { type AssumedCluster, assumedCluster, buildRequest, type Kinds } from '#authoring/simulate';
+import { InputError } from '#engine/diagnostics';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import {
   admit,
@@ -13,7 +14,7 @@ import {
   type Outcome,
   type Phase,
 } from '#engine/policy';
-import { unbounded } from '#engine/values';
+import { type JsonObject, unbounded } from '#engine/values';
 import { TEAM_NAMESPACE } from './own-requests.ts';
 
 /** Each tag has a digest, so that a mutation can pin it. */
@@ -59,4 +60,14 @@ export function runnerOf(
     const answer = 'error' in policies ? undefined : admit(policies, phase, request, facts, unbounded());
     return answer?.kind === 'outcome' ? answer : undefined;
   };
+}
+
+/** Builds the request that creates a test's object. `undefined` for an object that no API server would take. */
+export function buildCreation(test: JsonObject, kinds: Kinds): AdmissionRequest | undefined {
+  try {
+    return buildRequest(test, kinds);
+  } catch (error) {
+    if (error instanceof InputError) return undefined;
+    throw error;
+  }
 }

@@ -259,6 +259,7 @@ function compileMutating(document: PolicyDocument, bindings: Bindings, context: 
   const base = compileBase(document, spec, compiler, context);
   const compiled: CompiledMutatingPolicy = {
     ...base,
+    ...(wantsNativeCopy(document) ? { backstop: true } : {}),
     ...(spec.reinvocationPolicy === undefined ? {} : { reinvocationPolicy: spec.reinvocationPolicy }),
     bindings: bindingsOf(document, spec, bindings).map(compileBinding),
     mutations: (spec.mutations ?? []).map(({ patchType, applyConfiguration, jsonPatch }, index) => {

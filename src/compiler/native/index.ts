@@ -7,6 +7,7 @@ export { conditionOf, regexOfNames, withRequestNames } from './exceptions.ts';
 export { withInlineParams } from './inline-params.ts';
 export { exceededLimits } from './limits.ts';
 export { nativeManifestsOf } from './manifests.ts';
+export { type CopyingCluster, MUTATING_COPIES_SINCE, mutatingCopiesOf, whyNoMutatingCopy } from './mutating-copies.ts';
 export { type NativeCopies, nativeCopiesOf, outside } from './native-copies.ts';
 export { nativeFiles } from './native-files.ts';
 export { NOT_OWN_OBJECT, type OwnObjects, unlessOwnObject } from './own-objects.ts';

@@ -6,16 +6,13 @@
  */
 import { literalText, UNTYPED } from '#compiler/cel-text';
 import { type MatchResources, NAMESPACE_NAME } from '#engine/kubernetes';
-import { type CompiledValidatingPolicy, isAlwaysBundled } from '#engine/policy';
+import { type CompiledBinding, type CompiledExpression, type CompiledPolicy, isAlwaysBundled } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import { defaultMessage, sourceOnly } from './expressions.ts';
 
-type Binding = CompiledValidatingPolicy['bindings'][number];
-type Expression = CompiledValidatingPolicy['variables'][number]['expression'];
-
 /** A binding with one bundled param. Without `param`, the binding has no params, or reads them from the cluster. */
 interface ParamUse {
-  readonly binding: Binding;
+  readonly binding: CompiledBinding;
   readonly param?: JsonObject;
 }
 
@@ -27,10 +24,10 @@ const PARAMS_VARIABLE = 'posternParams';
  *
  * The rewritten expressions have no valid compiled code, so the result is only fit for `nativeManifestsOf`.
  */
-export function withInlineParams(
-  policy: CompiledValidatingPolicy,
+export function withInlineParams<Policy extends CompiledPolicy>(
+  policy: Policy,
   params: readonly JsonObject[],
-): readonly CompiledValidatingPolicy[] {
+): readonly Policy[] {
   const uses = policy.bindings.flatMap((binding) => {
     const bindingUses = usesOf(policy, binding, params);
     return bindingUses.map((use) => ({ ...use, binding: namedAfterParam(use.binding, use.param, bindingUses.length) }));
@@ -62,8 +59,8 @@ export function byNamespace(
 
 /** Pairs a binding with each bundled param that it selects. A binding that gets such a param loses its `paramRef`. */
 function usesOf(
-  { paramKind }: CompiledValidatingPolicy,
-  binding: Binding,
+  { paramKind }: CompiledPolicy,
+  binding: CompiledBinding,
   params: readonly JsonObject[],
 ): readonly ParamUse[] {
   const { paramRef, ...withoutParamRef } = binding;
@@ -106,20 +103,11 @@ function namedAfterParam<Named extends { readonly name: string }>(
 }
 
 /** Removes the policy's `paramKind`, and binds `params` to the literal in each expression that mentions it. */
-function inlineParam(
-  { paramKind: _, ...policy }: CompiledValidatingPolicy,
-  param: JsonObject,
-): CompiledValidatingPolicy {
+function inlineParam<Policy extends CompiledPolicy>(policy: Policy, param: JsonObject): Policy {
   const literal = `dyn(${literalText(param, UNTYPED)})`;
-
-  // The line break ends a comment that the source may end in.
-  const bindParams = (expression: Expression, value = `variables.${PARAMS_VARIABLE}`): Expression =>
-    /\bparams\b/.test(expression.source)
-      ? { ...expression, source: `[${value}].map(params, ${expression.source}\n)[0]` }
-      : expression;
-
   return {
     ...policy,
+    paramKind: undefined,
     // k8s: match conditions have no variables
     matchConditions: policy.matchConditions.map((condition) => ({
       ...condition,
@@ -129,6 +117,21 @@ function inlineParam(
       { name: PARAMS_VARIABLE, expression: sourceOnly(literal) },
       ...policy.variables.map((variable) => ({ ...variable, expression: bindParams(variable.expression) })),
     ],
+    ...bindParamsInActions(policy),
+  };
+}
+
+/** Returns the fields that only a validating, or only a mutating policy has, with `params` bound in each expression. */
+function bindParamsInActions(policy: CompiledPolicy): Partial<CompiledPolicy> {
+  if ('mutations' in policy)
+    return {
+      mutations: policy.mutations.map(({ patchType, expression }) => ({
+        patchType,
+        ...(expression && { expression: bindParams(expression) }),
+      })),
+    };
+
+  return {
     validations: policy.validations.map((validation) => ({
       ...validation,
       expression: bindParams(validation.expression),
@@ -140,4 +143,10 @@ function inlineParam(
       valueExpression: bindParams(annotation.valueExpression),
     })),
   };
+}
+
+/** Binds `params` to `value`, which is CEL. The line break ends a comment that the source may end in. */
+function bindParams(expression: CompiledExpression, value = `variables.${PARAMS_VARIABLE}`): CompiledExpression {
+  if (!/\bparams\b/.test(expression.source)) return expression;
+  return { ...expression, source: `[${value}].map(params, ${expression.source}\n)[0]` };
 }

@@ -1,6 +1,7 @@
 /**
  * Builds native copies: policies that the API server runs too, so that they hold while the function does not answer. A
  * validating policy gets one if it is marked as a `backstop`, has a binding, and the cluster's version can run it.
+ * A mutating one must meet further conditions (mutating-copies.ts).
  */
 
 import { compileExpression, lowestVersion, whyNotNative } from '#compiler/compile';
@@ -37,14 +38,9 @@ export function nativeCopiesOf(
   const policies = view.validating.filter((policy) => {
     if (!policy.backstop || policy.bindings.length === 0) return false;
 
-    const { minor, because } = lowestVersion(withConditionsOf(policy, view.activeExceptions));
-    const extensionReason = whyNotNative(policy);
-    if (!extensionReason && kubernetes !== undefined && minor <= minorOf(kubernetes)) return true;
-
-    const versionReason =
-      kubernetes === undefined ? 'the version of the cluster is not known' : `${because} needs Kubernetes 1.${minor}`;
-    leftOut.push(`${policy.name}: ${extensionReason ?? versionReason}`);
-    return false;
+    const reason = whyClusterCannotRun(policy, view, kubernetes);
+    if (reason !== undefined) leftOut.push(`${policy.name}: ${reason}`);
+    return reason === undefined;
   });
 
   const copies = policies.flatMap((policy) => {
@@ -60,6 +56,20 @@ export function nativeCopiesOf(
     policies: policies.map(({ name }) => name),
     leftOut,
   };
+}
+
+/** Says why an API server of this minor version cannot run a policy with its exceptions, or `undefined` if it can. */
+export function whyClusterCannotRun(
+  policy: CompiledPolicy,
+  { activeExceptions }: CompiledPolicies,
+  kubernetes: string | undefined,
+): string | undefined {
+  const extension = whyNotNative(policy);
+  if (extension) return extension;
+  if (kubernetes === undefined) return 'the version of the cluster is not known';
+
+  const { minor, because } = lowestVersion(withConditionsOf(policy, activeExceptions));
+  return minor <= minorOf(kubernetes) ? undefined : `${because} needs Kubernetes 1.${minor}`;
 }
 
 /**

@@ -5,7 +5,7 @@
  * Anybody can give an object one of postern's names. So a name alone is never enough: the request must also be a dry
  * run, or come from a user who could delete the copy anyway. For roles and Pods, own-objects.ts asks for more.
  */
-import type { CompiledValidatingPolicy } from '#engine/policy';
+import type { CompiledPolicy } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { NOT_OWN_OBJECT, type OwnObjects, unlessOwnObject } from './own-objects.ts';
 
@@ -50,10 +50,10 @@ export interface OwnRequests {
  * only if the policy's rules can match such a request. They are not compiled, so the result is only fit for
  * `nativeManifestsOf`.
  */
-export function withoutOwnRequests(
-  policy: CompiledValidatingPolicy,
+export function withoutOwnRequests<Policy extends CompiledPolicy>(
+  policy: Policy,
   { usesFirstName, ownObjects = [] }: OwnRequests = {},
-): CompiledValidatingPolicy {
+): Policy {
   const rules = policy.matchConstraints?.resourceRules ?? [];
   const matchesGroup = (group: string): boolean =>
     rules.some(({ apiGroups = [] }) => apiGroups.includes('*') || apiGroups.includes(group));

@@ -8,7 +8,13 @@
  */
 import { type BindingSubject, NEEDS_PATCH, NO_ROOM, TOO_MANY_SELECTORS } from '#compiler/prefilter';
 import type { Diagnostic } from '#engine/diagnostics';
-import { type CompiledPolicies, exceptionsInPhase, namesPolicy, type Phase } from '#engine/policy';
+import {
+  type CompiledMutatingPolicy,
+  type CompiledPolicies,
+  exceptionsInPhase,
+  namesPolicy,
+  type Phase,
+} from '#engine/policy';
 import { orNew } from '#engine/values';
 import { digestOfChecks } from '#engine/webhook';
 import { MOST_CHECKED, MOST_DENY_SELECTORS } from './entries.ts';
@@ -22,6 +28,13 @@ import { bindingTerms, type MatchTerm } from './terms.ts';
 interface OutageRouting {
   readonly entries: readonly RoutingEntry[];
   readonly excluded: readonly string[];
+}
+
+/** A mutation that the API server runs too. */
+export interface CopiedMutation {
+  readonly policy: CompiledMutatingPolicy;
+  /** Whether an object that the copies have patched is known to need no call for this policy, in any of their orders. */
+  readonly savesCall: boolean;
 }
 
 /**
@@ -40,6 +53,8 @@ export interface Outage {
   readonly refusesAll: readonly string[];
   /** Requests are admitted without them. */
   readonly skips: readonly string[];
+  /** A native copy makes their patch. Absent if there is none. */
+  readonly patches?: readonly string[];
   /**
    * Set if the webhooks were made for other policies or exceptions than those that decide now. The next sync ends that.
    */
@@ -67,17 +82,19 @@ export interface OutdatedPrefilter {
 
 /**
  * Predicts what a routing does while the function does not answer. `compiled` is the view that decides in the cluster
- * now, with its exceptions. `native` names the policies that the API server runs too.
+ * now, with its exceptions. `native` names the validations that the API server runs too.
  */
 export function outageOf(
   { entries, excluded }: OutageRouting,
   compiled: CompiledPolicies,
   native: readonly string[],
+  copiedMutations: readonly CopiedMutation[] = [],
 ): Outage {
   const lists: Record<OutageEffect, string[]> = {
     refusesViolators: [],
     refusesAll: [],
     skips: [],
+    patches: [],
   };
 
   const outdated: OutdatedPrefilter[] = [];
@@ -85,7 +102,8 @@ export function outageOf(
     const subjects = subjectsOf(entry, compiled, excluded);
     const enforcing = subjects.filter(({ binding }) => isEnforcing(binding));
     for (const subject of [...enforcing, ...closedByThemselves(entry, subjects, excluded)]) {
-      const effect = outageEffect(entry, subject, native, excluded);
+      const isPatched = isPatchedByCopy(entry, subject, copiedMutations, excluded);
+      const effect = isPatched ? 'patches' : outageEffect(entry, subject, native, excluded);
       if (effect) lists[effect].push(subject.binding.name);
     }
     outdated.push(outdatedIn(entry, enforcing, compiled, excluded));
@@ -106,6 +124,7 @@ export function outageOf(
     refusesViolators: [...new Set(lists.refusesViolators)],
     refusesAll: [...new Set(lists.refusesAll)],
     skips: [...new Set(lists.skips)],
+    ...(lists.patches.length > 0 && { patches: [...new Set(lists.patches)] }),
     ...(Object.values(joined).some((names) => names.length > 0) && { outdated: joined }),
     ...(widened && { widened }),
   };
@@ -130,7 +149,21 @@ function closedByThemselves(
   );
 }
 
-type OutageEffect = 'refusesViolators' | 'refusesAll' | 'skips';
+type OutageEffect = 'refusesViolators' | 'refusesAll' | 'skips' | 'patches';
+
+/** Whether a native copy makes the binding's patch, and the patched object then needs no closed webhook. */
+function isPatchedByCopy(
+  entry: RoutingEntry,
+  subject: BindingSubject,
+  copies: readonly CopiedMutation[],
+  excluded: readonly string[],
+): boolean {
+  const copy = copies.find(({ policy }) => policy.name === subject.policy.name);
+  if (entry.phase !== 'mutate' || !copy) return false;
+
+  const isFiltered = entry.prefilter !== undefined && !(subject.digest in entry.prefilter.unfiltered);
+  return !isClosed(entry, subject, excluded) || (isFiltered && copy.savesCall);
+}
 
 /** Chooses the list of `Outage` for a binding. There is none if nothing calls it, or if it fails open and only warns. */
 function outageEffect(

@@ -34,7 +34,13 @@ export { GRACE_MS, type SendOptions, type SentFacts, sendFacts, sendFactsOnce } 
 export { type Fleet, openFleet, requireSigner, urlOf } from './fleet.ts';
 export { rebuiltFix } from './hints.ts';
 export { foreignPolicies } from './objects/foreign-policies.ts';
-export { configurationAsJson, type Installed, nativeObjectsIn, WEBHOOK_RESOURCES } from './objects/installed.ts';
+export {
+  configurationAsJson,
+  type Installed,
+  isMutatingCopy,
+  nativeObjectsIn,
+  WEBHOOK_RESOURCES,
+} from './objects/installed.ts';
 export { defaultingLimitRanges, seesFreshSidecars } from './objects/neighbours.ts';
 export { isRecent } from './observe/by-sender.ts';
 export { observe, uidOf } from './observe/directly.ts';

@@ -73,7 +73,7 @@ export { throughGate } from './publish/gate.ts';
 export type { BundleToPublish, Intent } from './publish/intent.ts';
 export { makeMove } from './publish/make-move.ts';
 export { applyMove, type MovePlan, NEVER, planMove } from './publish/move.ts';
-export { nativePolicies } from './publish/native-policies.ts';
+export { type NativePolicies, nativePolicies } from './publish/native-policies.ts';
 export { openDenials } from './publish/open-denials.ts';
 export { outdatedFilters } from './publish/outdated-filters.ts';
 export { signStore } from './publish/sign-store.ts';

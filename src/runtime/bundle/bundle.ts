@@ -21,6 +21,7 @@ import { type Capability, FIRST_FORMAT } from './capabilities.ts';
 import { digestOf } from './digest.ts';
 import { BundleError } from './errors.ts';
 import { gunzip, gzip } from './gzip.ts';
+import { withMarksBeside, withMarksInside } from './mutation-marks.ts';
 import { normalizeBundle } from './older-shapes.ts';
 
 /** The newest format that this version reads. */
@@ -84,7 +85,7 @@ export async function encodeBundle(bundle: Bundle): Promise<EncodedBundle> {
     ...(isNewer && { kubernetes }),
     ...(bundle.source === undefined ? {} : { source: bundle.source }),
   };
-  const bytes = gzip(new TextEncoder().encode(canonicalJson(document)));
+  const bytes = gzip(new TextEncoder().encode(canonicalJson(withMarksBeside(document))));
   return { bytes, digest: await digestOf(bytes) };
 }
 
@@ -104,7 +105,7 @@ export async function decodeBundle(
   }
   const text = decodeUtf8(await gunzip(bytes, maxBytes));
   checkFormat(text);
-  const document = normalizeBundle(parse(text));
+  const document = withMarksInside(normalizeBundle(parse(text)));
   const compiled = own(document, 'compiled');
   if (!isObject(compiled)) throw new BundleError('corrupt', 'the bundle has no `compiled` object');
   const source = own(document, 'source');

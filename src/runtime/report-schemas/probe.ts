@@ -62,6 +62,12 @@ const OBJECT = v.variant('kind', [
   }),
 ]);
 
+const MUTATING_COPY = v.looseObject({
+  kind: v.picklist(['MutatingAdmissionPolicy', 'MutatingAdmissionPolicyBinding']),
+  apiVersion: v.string(),
+  metadata: METADATA,
+});
+
 /** A `ProbeReport`. */
 const ANSWER = v.object({
   cluster: v.string(),
@@ -154,6 +160,8 @@ const PROOF = v.object({
   preflight: v.exactOptional(v.object({ address: v.string(), failure: v.exactOptional(v.string()) })),
   /** The webhook configurations and native policies of postern. Each token in a URL is replaced by its digest. */
   objects: v.array(OBJECT),
+  /** The native copies of mutations. Older readers refuse these kinds in `objects`, and ignore this field. */
+  mutatingCopies: v.exactOptional(v.array(MUTATING_COPY)),
   /** From store format 8 on. */
   foreign: v.exactOptional(FOREIGN_POLICIES),
   /** Both from store format 9 on. The LimitRanges are there only if a sidecar can meet them, and the sender may list them. */
@@ -162,7 +170,10 @@ const PROOF = v.object({
   /** From store format 10 on. */
   registries: v.exactOptional(REGISTRIES),
 });
-export type Proof = Omit<Read<typeof PROOF>, 'objects'> & { readonly objects: readonly JsonObject[] };
+export type Proof = Omit<Read<typeof PROOF>, 'objects' | 'mutatingCopies'> & {
+  readonly objects: readonly JsonObject[];
+  readonly mutatingCopies?: readonly JsonObject[];
+};
 
 const SENDER_STATUS = v.object({
   time: SENDER_TIME,

@@ -56,6 +56,16 @@ export function unfinishedRollback(
   return [`the rollback ${state} in ${someOf(pending, 'clusters')}, and does not count there until you ${fix}`];
 }
 
+/** Says that a native copy goes on making the old patch in the affected clusters. The function cannot undo that. */
+export function outdatedPatchLines(
+  { outdatedPatches, sync }: MovePlan,
+  isAffected: (name: string) => boolean,
+): readonly string[] {
+  const names = outdatedPatches.filter(isAffected);
+  if (names.length === 0) return [];
+  return [`in ${someOf(names, 'clusters')}, a native copy goes on making the old patch until you run ${sync}`];
+}
+
 /** Names every cluster that does not follow within seconds, with its step. */
 export function clusterLines(
   plan: MovePlan,

@@ -22,6 +22,7 @@ import {
   findRemaining,
   needsUpdate,
   outageLines,
+  outdatedPatchLines,
   type Remaining,
   unfinishedRollback,
   withoutUpdated,
@@ -62,6 +63,7 @@ export async function runMove(
   const isDirect = (name: string): boolean => direct.some((cluster) => cluster.name === name);
   const pendingElsewhere = plan.pending.filter((name) => !isDirect(name));
   say([
+    ...outdatedPatchLines(plan, (name) => !isDirect(name)),
     ...unfinishedRollback(plan, pendingElsewhere, isDryRun),
     ...candidateLines(plan, isDryRun),
     ...moveLines(plan, isDryRun),
@@ -83,6 +85,7 @@ export async function runMove(
     updated.map(({ name }) => name),
   );
   say([
+    ...outdatedPatchLines(plan, (name) => isDirect(name) && remaining.nativeCopiesDue.includes(name)),
     ...unfinishedRollback(plan, remaining.pending.filter(isDirect), isDryRun),
     ...clusterLines(plan, remaining),
     ...outageLines(fleet, plan, remaining),

@@ -1,6 +1,6 @@
 /** The formats of `postern report`. Each is a function of one `Report`. */
 import type { Io } from '#authoring/output';
-import { iso } from '#fleet/operations';
+import { iso, type NativePolicies } from '#fleet/operations';
 import {
   type ExemptionList,
   exemptionsSection,
@@ -29,7 +29,7 @@ export interface Report {
   readonly summary: Summary;
   readonly hasRequests: boolean;
   /** The policies that API servers run too, whose denials the report cannot see. */
-  readonly native: readonly string[];
+  readonly native: NativePolicies;
   readonly audits: readonly FilteredAudit[];
   /** The sum of `audits`. Absent when no cluster is audited. */
   readonly standing: Standing | undefined;
@@ -81,10 +81,14 @@ export function reportFormat(output = 'text'): ReportFormat {
   return REPORT_FORMATS[output] ?? TEXT;
 }
 
-/** Returns the note that a report cannot see native denials. Empty without native policies. */
-export function nativeNote(native: readonly string[]): string {
-  if (native.length === 0) return '';
-  return `The report cannot see native denials, by ${native.join(', ')}: the API server denies before it calls the function. Its audit log has them.`;
+/** Returns the note that a report cannot see native denials and patches. Empty without native policies. */
+export function nativeNote({ validate, mutate }: NativePolicies): string {
+  const notes = [
+    validate.length > 0 &&
+      `The report cannot see native denials, by ${validate.join(', ')}: the API server denies before it calls the function. Its audit log has them.`,
+    mutate.length > 0 && `The patches of the native copies of ${mutate.join(', ')} leave no record.`,
+  ];
+  return notes.filter(Boolean).join(' ');
 }
 
 function printText({ summary, hasRequests, days, standing, audits, isFiltered, now }: Report, io: Io): void {
@@ -98,7 +102,8 @@ function printJson({ summary, days, native, standing, audits }: Report, io: Io):
   const whole = {
     period: { ...days, timeZone: 'UTC' },
     ...summary,
-    ...(native.length > 0 && { native }),
+    ...(native.validate.length > 0 && { native: native.validate }),
+    ...(native.mutate.length > 0 && { nativeMutations: native.mutate }),
     ...(standing && { standing: { ...standing, findings: standingRows(audits) } }),
   };
   io.out(`${JSON.stringify(whole, null, 2)}\n`);

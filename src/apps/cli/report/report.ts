@@ -87,7 +87,8 @@ export const report: Verb = defineVerb({
     const found = await readViolations(store, period);
     const native = await nativePolicies(store, names, { project, now: io.now });
     const format = reportFormat(output);
-    if (native.length > 0) (format.includesNotes ? io.out : io.err)(`${wrap(nativeNote(native)).join('\n')}\n\n`);
+    const note = nativeNote(native);
+    if (note !== '') (format.includesNotes ? io.out : io.err)(`${wrap(note).join('\n')}\n\n`);
     const filter = { namespaces: args.texts('namespace'), owners: args.texts('owner') };
     const audits = (await readAudits(store, names, now, io.progress, project.clusters)).map((one) =>
       selected(one, filter),

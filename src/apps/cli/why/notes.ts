@@ -1,5 +1,7 @@
 /** What `postern why` cannot know, as sentences. */
+
 import { someOf } from '#authoring/output';
+import type { NativePolicies } from '#fleet/operations';
 import { describeSuspension, suspensionsIn } from '#fleet/operations';
 import type { AskedObject, ClusterViolations, ObjectEvent } from '#fleet/report';
 import type { Cluster } from '#runtime/bundle';
@@ -52,7 +54,7 @@ export const NOTE_ON_DRY_RUNS =
   'A dry run leaves no record, even if it is denied. Flux stops at such a denial: `flux get kustomizations` has the message.';
 
 /** What can be missing from any answer. `native` are the policies that API servers run too. */
-export function notesOnGaps(found: readonly ClusterViolations[], native: readonly string[]): readonly string[] {
+export function notesOnGaps(found: readonly ClusterViolations[], native: NativePolicies): readonly string[] {
   const hasGaps = ({ batch, unreadable }: ClusterViolations): boolean =>
     batch.dropped + (batch.droppedPatches ?? 0) + (batch.throttled ?? 0) + unreadable > 0;
   const incomplete = found.filter(hasGaps).map(({ cluster }) => cluster);
@@ -60,8 +62,10 @@ export function notesOnGaps(found: readonly ClusterViolations[], native: readonl
   return [
     incomplete.length > 0 &&
       `Some records of ${someOf(incomplete, 'clusters')} were not kept or cannot be read. \`postern report\` counts them.`,
-    native.length > 0 &&
-      `A native copy of ${someOf(native, 'policies')} denies before the function is called. Only the API server's audit log has that.`,
+    native.validate.length > 0 &&
+      `A native copy of ${someOf(native.validate, 'policies')} denies before the function is called. Only the API server's audit log has that.`,
+    native.mutate.length > 0 &&
+      `A native copy of ${someOf(native.mutate, 'policies')} patches before the function is called, which leaves no record.`,
   ].filter((note) => note !== false);
 }
 

@@ -4,6 +4,7 @@
  */
 import { someOf } from '#authoring/output';
 import { compileExpression } from '#compiler/compile';
+import { MUTATING_COPIES_SINCE } from '#compiler/native';
 import { UNFILTERED_PREFIX } from '#compiler/prefilter';
 import { outageInPhase, type Routing } from '#compiler/webhook';
 import type { CompiledMutatingPolicy, CompiledPolicies, Phase } from '#engine/policy';
@@ -21,6 +22,14 @@ export const OLD_WEBHOOKS: Cause = {
   reason: "the cluster's webhooks were made for other policies or exceptions than these",
   fix: 'run `postern sync`; with `--out`, also apply its files',
 };
+
+/** Adds to a fix that native copies of these mutations would get the object through. */
+export function withCopyFix(cause: Cause, mutations: readonly string[]): Cause {
+  if (mutations.length === 0) return cause;
+
+  const annotation = `give ${mutations.join(', ')} the annotation \`postern/native: "true"\``;
+  return { ...cause, fix: `${cause.fix}. From Kubernetes 1.${MUTATING_COPIES_SINCE}, you can instead ${annotation}` };
+}
 
 /** Lists the bindings for which an outage refuses all requests, and not only violators. */
 export function listUnfilteredBindings(routing: Routing, compiled: CompiledPolicies): UnfilteredBindings {

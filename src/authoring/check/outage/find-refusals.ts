@@ -3,29 +3,29 @@
  * answer. It is the usual judge, with the webhooks that fail closed in place of the policies.
  */
 import { setImmediate } from 'node:timers/promises';
+import { chooseCopiedMutations } from '#authoring/lint';
 import type { Io } from '#authoring/output';
-import {
-  configurationsOf,
-  planRouting,
-  type RoutingOptions,
-  refusingPolicies,
-  type WebhookConfiguration,
-} from '#compiler/webhook';
-import { type CompiledPolicies, canDeny, type Phase } from '#engine/policy';
-import { type Engine, loadEngine } from '#runtime/admission';
+import { configurationsOf, planRouting, type RoutingOptions, type WebhookConfiguration } from '#compiler/webhook';
+import { DEFAULT_VERSION } from '#engine/kubernetes';
+import { type CompiledMutatingPolicy, type CompiledPolicies, canDeny, type Phase } from '#engine/policy';
+import { once } from '#engine/values';
+import { loadEngine } from '#runtime/admission';
 import type { JudgedRequest } from '../judge/context.ts';
 import { type Judge, type JudgePolicies, judgeFor, judgeWithRequests, type Setup, setupFor } from '../judge/judge.ts';
 import { causeOfNotChecked } from '../judge/not-checked.ts';
 import { isFailure, isSkipped, type ObjectFinding, type ObjectToJudge, type ResultStatus } from '../results.ts';
 import { restartOf } from '../stored/stored-requests.ts';
 import type { Targets } from '../targets.ts';
-import { type Cause, OLD_WEBHOOKS } from './causes.ts';
+import { type Cause, OLD_WEBHOOKS, withCopyFix } from './causes.ts';
 import { createEvidence, type Evidence, isDenial } from './evidence.ts';
+import { asEngine } from './outage-engine.ts';
 import { upkeepOf } from './upkeep.ts';
 
 export interface OutageOptions extends Omit<RoutingOptions, 'service'> {
   /** The webhook configurations of postern that the cluster has now. They can be older than the policies. */
   readonly installed?: readonly WebhookConfiguration[];
+  /** The names of the native bindings of mutations that the cluster has now. */
+  readonly installedCopies?: readonly string[];
 }
 
 /** Names one request of an object. Without `dependent` and `action`, it is the object's creation or update. */
@@ -59,6 +59,8 @@ interface Judges {
   readonly bySynced: Judge;
   /** By the webhooks that the cluster has now. */
   readonly byInstalled: Judge | undefined;
+  /** By the webhooks of a sync, if each mutation that can have a native copy had one. `unmarked` names the new ones. */
+  withAllCopies(): { readonly judge: Judge; readonly unmarked: readonly string[] };
   readonly evidence: Evidence;
 }
 
@@ -102,7 +104,7 @@ export async function findRefusals(
   return { checked, refusals, notChecked, statuses };
 }
 
-function judgesFor(setup: Setup, { installed = [], ...options }: OutageOptions, io: Io): Judges {
+function judgesFor(setup: Setup, { installed = [], installedCopies = [], ...options }: OutageOptions, io: Io): Judges {
   const { compiled } = setup;
   const { routing } = planRouting([compiled], options);
   // The address is never called: only the webhooks' rules, selectors and conditions are evaluated.
@@ -114,30 +116,32 @@ function judgesFor(setup: Setup, { installed = [], ...options }: OutageOptions, 
     .filter(({ bindings }) => bindings.length > 0);
   const enginePolicies = { ...compiled, validating: denying };
 
+  const cluster = { kubernetes: options.kubernetes ?? DEFAULT_VERSION, mutateFirst: options.mutateFirst };
+  // A copy after which a closed webhook may still be called counts as absent.
+  const copiesIn = (view: CompiledPolicies): readonly CompiledMutatingPolicy[] =>
+    chooseCopiedMutations(view, cluster)
+      .copied.filter(({ policy, savesCall }) => savesCall || policy.failurePolicy === 'Ignore')
+      .map(({ policy }) => policy);
+  const copies = copiesIn(compiled);
+  // A binding with several params has a copy for each, named `<binding>.<namespace>.<param>`.
+  const present = copies.filter(({ bindings }) =>
+    bindings.every(({ name }) => installedCopies.some((copy) => `${copy}.`.startsWith(`${name}.`))),
+  );
+
+  const withAllCopies = once(() => {
+    const all = copiesIn({ ...compiled, mutating: compiled.mutating.map((policy) => ({ ...policy, backstop: true })) });
+    const unmarked = all.map(({ name }) => name).filter((name) => !copies.some((copy) => copy.name === name));
+    return { judge: judgeFor(setup, () => undefined, asEngine(generated, all, compiled)), unmarked };
+  });
+
   return {
     byFunction: judgeFor(setup, () => undefined, { engine: loadEngine(enginePolicies), enginePolicies }),
-    bySynced: judgeFor(setup, io.err, asEngine(generated, compiled)),
-    byInstalled: installed.length > 0 ? judgeFor(setup, () => undefined, asEngine(installed, compiled)) : undefined,
+    bySynced: judgeFor(setup, io.err, asEngine(generated, copies, compiled)),
+    byInstalled:
+      installed.length > 0 ? judgeFor(setup, () => undefined, asEngine(installed, present, compiled)) : undefined,
+    withAllCopies,
     evidence: createEvidence(setup, enginePolicies, routing),
   };
-}
-
-/**
- * Makes an engine that acts like the API server in an outage. In each phase it denies the requests that would be sent
- * to a webhook that fails closed. It patches nothing.
- */
-function asEngine(configurations: readonly WebhookConfiguration[], compiled: CompiledPolicies) {
-  const only = (validating: CompiledPolicies['validating']): CompiledPolicies => ({
-    ...compiled,
-    mutating: [],
-    validating,
-  });
-  const ofMutation = refusingPolicies(configurations, 'mutate');
-  const ofValidation = refusingPolicies(configurations, 'validate');
-
-  const engines = { mutate: loadEngine(only(ofMutation)), validate: loadEngine(only(ofValidation)) };
-  const engine: Engine = { admit: (phase, ...rest) => engines[phase].admit('validate', ...rest) };
-  return { engine, enginePolicies: only([...ofMutation, ...ofValidation]) };
 }
 
 type Outcome = (Omit<Refusal, 'name'> | Omit<Unjudged, 'name'>) & { readonly isPrediction?: boolean };
@@ -178,8 +182,9 @@ function isRefused({ findings }: JudgedRequest): boolean {
 async function outcomesOf(
   subject: ObjectToJudge,
   synced: readonly JudgedRequest[],
-  { byFunction, byInstalled, evidence }: Judges,
+  judges: Judges,
 ): Promise<readonly Outcome[]> {
+  const { byFunction, byInstalled, evidence } = judges;
   const installed = byInstalled ? (await judgeWithRequests(byInstalled, subject)).requests : [];
   const failing = [...synced, ...installed].filter(({ findings }) => findings.some(isFailure));
   if (failing.length === 0) return [];
@@ -196,8 +201,11 @@ async function outcomesOf(
 
     const failures = failing.filter(isOfKind);
     const refused = failures.find((request) => isRefused(request) && !request.isPrediction);
-    const explain = (request: JudgedRequest): Promise<Cause> | Cause =>
-      synced.includes(request) ? evidence.causeOf(phaseOf(request), subject, dependent, usual.requests) : OLD_WEBHOOKS;
+    const explain = async (request: JudgedRequest): Promise<Cause> => {
+      if (!synced.includes(request)) return OLD_WEBHOOKS;
+      const cause = await evidence.causeOf(phaseOf(request), subject, dependent, usual.requests);
+      return withCopyFix(cause, await listSavingCopies(subject, dependent, judges));
+    };
     const isPrediction = failures.every((request) => request.isPrediction);
     outcomes.push({
       ...(dependent && { dependent }),
@@ -206,6 +214,20 @@ async function outcomesOf(
     });
   }
   return outcomes;
+}
+
+/** Names the mutations whose native copies would get an object, or its dependents of one kind, through an outage. */
+async function listSavingCopies(
+  subject: ObjectToJudge,
+  dependent: string | undefined,
+  { withAllCopies }: Judges,
+): Promise<readonly string[]> {
+  const { judge, unmarked } = withAllCopies();
+  if (unmarked.length === 0) return [];
+
+  const requests = (await judgeWithRequests(judge, subject)).requests.filter((one) => one.dependent === dependent);
+  const isSaved = requests.length > 0 && !requests.some(({ findings }) => findings.some(isFailure));
+  return isSaved ? unmarked : [];
 }
 
 /** Returns the phase of the webhook that refuses a request. The policies of `asEngine` are named `<phase>-<number>`. */

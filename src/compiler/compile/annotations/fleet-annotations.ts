@@ -18,7 +18,7 @@ const FAULTS: Readonly<Record<string, (value: string, kind: string) => string | 
     return 'error' in selector ? `must be a label selector: ${selector.error}` : undefined;
   },
   [NATIVE_ANNOTATION]: (value, kind) => {
-    if (kind !== 'ValidatingAdmissionPolicy') return 'belongs on a ValidatingAdmissionPolicy';
+    if (!kind.endsWith('AdmissionPolicy')) return 'belongs on a policy';
     return value === 'true' || value === 'false' ? undefined : 'must be "true" or "false", in quotes';
   },
 };

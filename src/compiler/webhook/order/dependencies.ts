@@ -6,9 +6,9 @@
  * In doubt, the order matters. A needless dependency can cost a call, but a missed one can change the patched object.
  */
 import type { LabelSelectorRequirement, NamedRule } from '#engine/kubernetes';
-import type { CompiledException } from '#engine/policy';
+import type { CompiledException, CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
 import { commonRule } from '#engine/webhook';
-import type { PolicyWithBinding } from '../entries.ts';
+import { boundIn, type PolicyWithBinding } from '../entries.ts';
 import { isSatisfiable } from '../label-sets.ts';
 import { mayPassEverySelector } from '../scopes.ts';
 import { type Footprint, footprintOf, pathsOverlap } from './footprint.ts';
@@ -27,6 +27,17 @@ export function mustPrecede(
   const early = footprintOf(first.policy, exceptions);
   const late = footprintOf(second.policy, exceptions);
   return affects(early, late) || affects(late, early);
+}
+
+/** Lists the mutations of a view that must run before `policy` for some request. */
+export function listPredecessors(
+  policy: CompiledMutatingPolicy,
+  view: CompiledPolicies,
+): readonly CompiledMutatingPolicy[] {
+  const bound = boundIn(view, 'mutate', { excluded: [], failClosed: true });
+  const own = bound.filter((later) => later.policy.name === policy.name);
+  const earlier = bound.filter((first) => own.some((later) => mustPrecede(first, later, view.activeExceptions ?? [])));
+  return view.mutating.filter(({ name }) => earlier.some((first) => first.policy.name === name));
 }
 
 /**

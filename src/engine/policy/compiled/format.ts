@@ -177,6 +177,8 @@ export type CompiledValidatingPolicy = TypeOf<typeof compiledValidatingPolicy>;
 const compiledMutatingPolicy = object({
   ...policyMembers,
   bindings: listOfShape(compiledBinding),
+  /** It asks for a native copy. A stored bundle has this beside `compiled` (runtime/bundle/mutation-marks.ts). */
+  backstop: optionalMember(boolean),
   reinvocationPolicy: optionalMember(oneOfValues('Never', 'IfNeeded')),
   mutations: listOfShape(
     object({

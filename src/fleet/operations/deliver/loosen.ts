@@ -7,6 +7,7 @@ import { type ObjectReference, referenceOf } from '#cluster-client';
 import { viewOf } from '#engine/policy';
 import type { Fleet } from '../fleet.ts';
 import { generatedIn } from '../objects/hand-written.ts';
+import { isMutatingCopy } from '../objects/installed.ts';
 import { actionsOf } from '../objects/objects.ts';
 import { failingOpen } from '../objects/suspend.ts';
 import type { ProbeCause } from '../observe/probe.ts';
@@ -37,7 +38,7 @@ export async function loosen(fleet: Fleet, plan: Plan, { deniedBy }: ProbeCause)
 /**
  * Returns the native copies in `prune` that can be deleted although no probe has passed: after a rollback all, and
  * otherwise those whose policy or binding the cluster no longer gets. Any other copy must stay until the function has
- * proved that it enforces the policy.
+ * proved that it enforces the policy. That holds for no mutation, whose copy could go on making an outdated patch.
  */
 export function unneededNative({ published }: Plan, prune: readonly ObjectReference[]): readonly ObjectReference[] {
   if (published.channel.restored) return prune;
@@ -47,7 +48,8 @@ export function unneededNative({ published }: Plan, prune: readonly ObjectRefere
   // A policy with several params has a copy for each, named `<policy>.<namespace>.<param>`.
   return prune.filter(
     ({ kind, name }) =>
-      kind.startsWith('ValidatingAdmissionPolicy') &&
-      !enforcedNames.some((enforced) => name === enforced || name.startsWith(`${enforced}.`)),
+      isMutatingCopy({ kind }) ||
+      (kind.startsWith('ValidatingAdmissionPolicy') &&
+        !enforcedNames.some((enforced) => name === enforced || name.startsWith(`${enforced}.`))),
   );
 }

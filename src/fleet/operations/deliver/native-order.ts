@@ -15,7 +15,7 @@ const SETTLE_MS = 5_000;
 
 /** Whether an object is a param watch, or a param: anything that is neither a policy nor a binding. */
 const isForParams = (reference: ObjectReference): boolean =>
-  isParamWatch(reference) || !reference.kind.startsWith('ValidatingAdmissionPolicy');
+  isParamWatch(reference) || !reference.kind.includes('AdmissionPolicy');
 
 /** Applies native objects: first the param watches and params, and after `SETTLE_MS` the policies and bindings. */
 export function applyNative(fleet: Fleet, client: ClusterClient, objects: readonly JsonObject[]): Promise<void> {

@@ -71,7 +71,7 @@ async function suspendExport(disk: Disk, folder: string): Promise<readonly strin
   const files = {
     [WEBHOOKS]: suspended,
     [NATIVE]: formatExportedYaml(
-      native.filter((object) => stringAt(object, 'kind') !== 'ValidatingAdmissionPolicyBinding'),
+      native.filter((object) => !stringAt(object, 'kind').endsWith('AdmissionPolicyBinding')),
     ),
     // Leave out the chart's check of the token. During a rotation Argo CD can have a token that the check refuses, and
     // would then apply nothing.

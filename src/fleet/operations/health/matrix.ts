@@ -91,8 +91,9 @@ async function cellsOf(fleet: Fleet, row: ClusterStatus, cluster: Cluster, chann
     const next = wanted.get(key);
     if (!served.has(key)) return { ...cell, action: 'none', exceptions: [], native: false, pending: cell.action };
 
-    const native = next !== undefined && !cell.isMutating && nativeCopies.policies.includes(cell.policy);
-    // A native copy goes on denying.
+    const copied = cell.isMutating ? nativeCopies.mutations.map(({ policy }) => policy.name) : nativeCopies.policies;
+    const native = next !== undefined && copied.includes(cell.policy);
+    // A native copy goes on denying or patching.
     const isSuspended = !native && row.suspensions?.some(({ policy }) => policy === cell.policy);
     const change = content !== next?.content && { pending: next?.action ?? ('none' as const) };
     return { ...cell, ...(isSuspended && { action: 'suspended' }), native, ...change };

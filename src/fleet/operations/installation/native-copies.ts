@@ -4,8 +4,9 @@
  */
 
 import { createHash } from 'node:crypto';
-import { exceededLimits, type NativeCopies, nativeCopiesOf } from '#compiler/native';
-import { excludedNamespacesOf } from '#compiler/webhook';
+import { chooseCopiedMutations } from '#authoring/lint';
+import { exceededLimits, mutatingCopiesOf, type NativeCopies, nativeCopiesOf } from '#compiler/native';
+import { type CopiedMutation, excludedNamespacesOf } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { viewOf } from '#engine/policy';
@@ -14,6 +15,7 @@ import { type Cluster, canonicalJson } from '#runtime/bundle';
 import { type LoadedView, unlessLost, type View } from '../bundles/archive.ts';
 import { connectionOf, declaredIn, routingOptionsOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
+import { isMutatingCopy } from '../objects/installed.ts';
 import { ownObjectsOf } from './own-objects.ts';
 
 /**
@@ -22,7 +24,11 @@ import { ownObjectsOf } from './own-objects.ts';
  * A sync stores the digest as `backstop` in the cluster's record. With another formula, all copies would seem out of
  * date.
  */
-export type WantedNativeCopies = NativeCopies & { readonly digest: string };
+export interface WantedNativeCopies extends NativeCopies {
+  /** The mutations that have a copy. `policies` has only the validations. */
+  readonly mutations: readonly CopiedMutation[];
+  readonly digest: string;
+}
 
 type NativeCopySettings = Pick<Cluster, 'connection' | 'kubernetes'>;
 
@@ -51,9 +57,21 @@ export function nativeCopiesAt(
   // The copies must not deny a sync that writes or deletes the configuration `0-postern`.
   const usesFirstName = connection.mutateFirst || connection.record.hasSwitchedOrder;
   const own = { usesFirstName, ownObjects: ownObjectsOf(connection) };
-  return cachedCopies(view, JSON.stringify([cluster.kubernetes, excluded, own]), () => {
-    const nativeCopies = nativeCopiesOf(view, cluster.kubernetes, excluded, own);
-    return { ...nativeCopies, digest: digestOfCopies(nativeCopies.objects) };
+  const settings = { kubernetes: cluster.kubernetes, mutateFirst: connection.mutateFirst };
+  return cachedCopies(view, JSON.stringify([settings, excluded, own]), () => {
+    const validations = nativeCopiesOf(view, cluster.kubernetes, excluded, own);
+    const { copied, leftOut } = chooseCopiedMutations(view, settings);
+    const objects = [
+      ...validations.objects,
+      ...copied.flatMap(({ policy }) => mutatingCopiesOf(policy, view, excluded, own)),
+    ];
+    return {
+      objects,
+      policies: validations.policies,
+      mutations: copied,
+      leftOut: [...validations.leftOut, ...leftOut],
+      digest: digestOfCopies(objects),
+    };
   });
 }
 
@@ -71,6 +89,25 @@ export async function areNativeCopiesDue(fleet: Fleet, name: string, cluster: Cl
   return wanted !== undefined && wanted.digest !== (connectionOf(name, cluster).record.backstop ?? '');
 }
 
+/** Whether the cluster's last sync has delivered a copy of a mutation that differs from what `view` asks for. */
+export async function hasOutdatedMutatingCopy(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  view: View,
+): Promise<boolean> {
+  // The last sync wrote this pin and the native copies.
+  const pin = cluster.routings?.at(-1);
+  if (!pin || !connectionOf(name, cluster).record.backstop) return false;
+
+  const mutatingAt = async (at: View): Promise<readonly string[]> => {
+    const { objects = [] } = (await unlessLost(wantedNativeCopies(fleet, name, cluster, at))) ?? {};
+    return objects.filter(isMutatingCopy).map(canonicalJson);
+  };
+  const wanted = await mutatingAt(view);
+  return (await mutatingAt({ digest: pin.digest, labels: pin.labels ?? {} })).some((copy) => !wanted.includes(copy));
+}
+
 /** Throws `InputError` when the API server of a cluster would refuse a native copy for its size. */
 export async function refuseLargeNativeCopies(
   fleet: Fleet,
@@ -79,7 +116,9 @@ export async function refuseLargeNativeCopies(
   view: View,
 ): Promise<void> {
   const kubernetes = cluster?.kubernetes ?? declaredIn(fleet.project, name)?.kubernetes ?? DEFAULT_VERSION;
-  const { objects = [] } = (await unlessLost(wantedNativeCopies(fleet, name, { kubernetes }, view))) ?? {};
+  // Only a cluster with `mutateFirst` gets copies of mutations.
+  const connection = { mutateFirst: true };
+  const { objects = [] } = (await unlessLost(wantedNativeCopies(fleet, name, { kubernetes, connection }, view))) ?? {};
   const [excess] = objects.flatMap(exceededLimits);
   if (excess !== undefined)
     throw new InputError(

@@ -34,9 +34,9 @@ export async function outageIn(
     (routing?.prefilter || routing?.failClosed) && (await unlessLost(fleet.archive.policies(served.digest)));
   if (!routing || !compiled) return {};
 
-  const { policies } = await wantedNativeCopies(fleet, name, cluster, served);
+  const { policies, mutations, digest } = await wantedNativeCopies(fleet, name, cluster, served);
   const view = viewOf(compiled, { ...served, cluster: name, now: fleet.now() });
-  const outage = outages(view, JSON.stringify([served.routing, policies]), () => outageOf(routing, view, policies));
+  const outage = outages(view, `${served.routing} ${digest}`, () => outageOf(routing, view, policies, mutations));
 
   // A prefilter of store format 3 lacks `exact`. It also refuses in doubt, so the usual summary would be wrong.
   const isOlderPrefilter = routing.entries.some(({ prefilter }) => prefilter && !prefilter.exact);
@@ -50,7 +50,7 @@ const OLD_FILTER =
  * Describes an outage in one sentence. For each list, it claims only what test/cluster/prefilter/outage.cluster.ts and
  * the property tests show.
  */
-function summarizeOutage({ refusesViolators, refusesAll, skips, outdated, widened }: Outage): string {
+function summarizeOutage({ refusesViolators, refusesAll, skips, patches, outdated, widened }: Outage): string {
   // `outdated` is set if the prefilter was compiled for other rules or exceptions than the function has by now.
   const { stillRefused = [], notYetRefused = [] } = outdated ?? {};
   const skippedEvenAfterSync = skips.filter((name) => !notYetRefused.includes(name));
@@ -74,12 +74,12 @@ function summarizeOutage({ refusesViolators, refusesAll, skips, outdated, widene
     ...clause('admits the former workloads of', outdated?.endedExceptions, 'exceptions'),
   ];
 
-  const effects = [...refused, ...clause('skips', skippedEvenAfterSync)];
+  const effects = [...refused, ...clause('keeps the patches of', patches), ...clause('skips', skippedEvenAfterSync)];
   const widening = widened ? [WIDENED[widened]] : [];
   if (effects.length === 0 && untilSync.length > 0)
     return [`until the next sync, an outage ${untilSync.join(', and ')}`, 'admits the rest', ...widening].join('; ');
 
-  const everything = skips.length > 0 ? 'admits everything' : 'admits everything, as no binding denies yet';
+  const everything = skips.length > 0 || patches ? 'admits everything' : 'admits everything, as no binding denies yet';
   const rest = refused.length + untilSync.length > 0 ? 'admits the rest' : everything;
   return [
     `an outage ${[...effects, rest].join('; ')}`,

@@ -6,7 +6,7 @@
  */
 
 import { type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
-import { isParamWatch } from '#compiler/native';
+import { isParamWatch, MUTATING_COPIES_SINCE } from '#compiler/native';
 import {
   firstName,
   lateName,
@@ -16,6 +16,7 @@ import {
   type Webhook,
   type WebhookConfiguration,
 } from '#compiler/webhook';
+import { minorOf } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import { PROBE, parseCaller } from '#engine/webhook';
 import { isDigest } from '#runtime/bundle';
@@ -74,6 +75,12 @@ export const WEBHOOK_RESOURCES: readonly string[] = [
   'validatingwebhookconfigurations',
 ];
 export const NATIVE_RESOURCES: readonly string[] = ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'];
+export const MUTATING_RESOURCES: readonly string[] = ['mutatingadmissionpolicies', 'mutatingadmissionpolicybindings'];
+
+/** Whether an object, or a reference to one, is a native mutating policy or its binding. */
+export function isMutatingCopy({ kind }: { readonly kind?: unknown }): boolean {
+  return kind === 'MutatingAdmissionPolicy' || kind === 'MutatingAdmissionPolicyBinding';
+}
 
 export interface Installed {
   /** The webhook configurations that call postern in the name of this cluster. */
@@ -189,8 +196,8 @@ export function withEntries(configuration: WebhookConfiguration, changes: Partia
 }
 
 /** The native copies in a cluster, found by their mark: policies, then bindings. Throws `InputError`. */
-export async function nativeIn(client: ClusterReader): Promise<readonly ObjectReference[]> {
-  return removableNatives(await nativeObjectsIn(client));
+export async function nativeIn(client: ClusterReader, kubernetes?: string): Promise<readonly ObjectReference[]> {
+  return removableNatives(await nativeObjectsIn(client, kubernetes));
 }
 
 /**
@@ -201,14 +208,24 @@ export function removableNatives(natives: readonly JsonObject[]): readonly Objec
   return natives.map(referenceOf).filter((reference) => !isParamWatch(reference));
 }
 
-/** The native copies as whole objects, with the policies that watch params. Throws `InputError`. */
-export async function nativeObjectsIn(client: ClusterReader): Promise<readonly JsonObject[]> {
-  const found = await client.list({ resource: NATIVE_RESOURCES.join() }).catch((error: unknown) => {
-    // Before Kubernetes 1.30.
-    if (hasCode(error, 'not-served')) return [];
-    throw error;
-  });
-  return found.filter(isOwn);
+/**
+ * The native copies as whole objects, with the policies that watch params. The cluster's minor version, if it is known,
+ * can save a call. Throws `InputError`.
+ */
+export async function nativeObjectsIn(client: ClusterReader, kubernetes?: string): Promise<readonly JsonObject[]> {
+  // A cluster can serve one phase alone, so each has its own call.
+  const listServed = (resources: readonly string[]): Promise<readonly JsonObject[]> =>
+    client.list({ resource: resources.join() }).catch((error: unknown) => {
+      if (hasCode(error, 'not-served')) return [];
+      throw error;
+    });
+
+  const mayHaveMutations = kubernetes === undefined || minorOf(kubernetes) >= MUTATING_COPIES_SINCE;
+  const found = await Promise.all([
+    listServed(NATIVE_RESOURCES),
+    mayHaveMutations ? listServed(MUTATING_RESOURCES) : [],
+  ]);
+  return found.flat().filter(isOwn);
 }
 
 /**

@@ -19,6 +19,7 @@ export function withoutManagedNamespaces(actual: JsonObject, wanted: JsonObject,
       );
       return { ...actual, webhooks };
     }
+    case 'MutatingAdmissionPolicy':
     case 'ValidatingAdmissionPolicy': {
       const actualMatch = objectAt(actual, 'spec', 'matchConstraints') ?? {};
       const wantedMatch = objectAt(wanted, 'spec', 'matchConstraints');

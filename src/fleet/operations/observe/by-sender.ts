@@ -48,13 +48,13 @@ export function observeBySender(
       reported: { isSilent: true, ...(proof && { time: proof.time }) },
     };
 
-  const { time, objects, ...details } = proof;
+  const { time, objects, mutatingCopies, ...details } = proof;
   const isConfiguration = (object: JsonObject): boolean => stringAt(object, 'kind').endsWith('WebhookConfiguration');
   return {
     ...(details satisfies Pick<Observation, keyof typeof details>),
     installed: installedAmong(asConfigurations(objects.filter(isConfiguration)), name),
-    natives: objects.filter((object) => !isConfiguration(object)),
-    reported: { isSilent: false, time },
+    natives: [...objects.filter((object) => !isConfiguration(object)), ...(mutatingCopies ?? [])],
+    reported: { isSilent: false, time, ...(!mutatingCopies && { omitsMutatingCopies: true }) },
   };
 }
 

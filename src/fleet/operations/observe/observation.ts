@@ -39,7 +39,12 @@ export interface Observation {
   /** Its sender's probe of the address to which its webhooks are about to move. */
   readonly preflight?: Proof['preflight'];
   /** Present when the fields above come from its sender, or should. `time` is that of its last probe, RFC 3339. */
-  readonly reported?: { readonly isSilent: boolean; readonly time?: string };
+  readonly reported?: {
+    readonly isSilent: boolean;
+    readonly time?: string;
+    /** Set if the report does not say which copies of mutations the cluster has. */
+    readonly omitsMutatingCopies?: true;
+  };
   /** What its sender last said of itself. A sender of store format 4 says nothing. */
   readonly sender?: SenderStatus | undefined;
   /** Present while another cluster uses its Secrets. */

@@ -6,29 +6,38 @@ import { type ClusterClient, hasCode, objectReferenceText, type Query, reference
 import { minorOf } from '#engine/kubernetes';
 import { type JsonObject, once, stringAt } from '#engine/values';
 
-/** The kinds of the listing, by their resources. */
-const KINDS: ReadonlyMap<string, string> = new Map([
-  ['mutatingwebhookconfigurations', 'MutatingWebhookConfiguration'],
-  ['validatingwebhookconfigurations', 'ValidatingWebhookConfiguration'],
-  ['validatingadmissionpolicies', 'ValidatingAdmissionPolicy'],
-  ['validatingadmissionpolicybindings', 'ValidatingAdmissionPolicyBinding'],
-]);
+/** The kinds that a listing can have, each with the first minor version that has its stable API. */
+const KINDS = [
+  { resource: 'mutatingwebhookconfigurations', kind: 'MutatingWebhookConfiguration', since: 16 },
+  { resource: 'validatingwebhookconfigurations', kind: 'ValidatingWebhookConfiguration', since: 16 },
+  { resource: 'validatingadmissionpolicies', kind: 'ValidatingAdmissionPolicy', since: 30 },
+  { resource: 'validatingadmissionpolicybindings', kind: 'ValidatingAdmissionPolicyBinding', since: 30 },
+  { resource: 'mutatingadmissionpolicies', kind: 'MutatingAdmissionPolicy', since: 36 },
+  { resource: 'mutatingadmissionpolicybindings', kind: 'MutatingAdmissionPolicyBinding', since: 36 },
+] as const;
 
-/** The first minor version that serves them all. */
-const SERVED_SINCE = 30;
+interface Listing {
+  readonly kinds: readonly string[];
+  readonly objects: readonly JsonObject[];
+}
+
+const NOTHING: Listing = { kinds: [], objects: [] };
 
 /**
- * Returns a client for the reads of one plan. It sees no later change of those kinds. If the cluster does not serve one
- * of them, or the account may not list one, each read is made by itself.
+ * Returns a client for the reads of one plan. It sees no later change of those kinds. If the account may not list one
+ * of them, each read is made by itself.
  */
 export function withOneListing(client: ClusterClient): ClusterClient {
   const info = once(() => client.info());
-  const listAll = once(async (): Promise<readonly JsonObject[] | undefined> => {
+  const listAll = once(async (): Promise<Listing> => {
     const { kubernetes } = await info();
-    if (kubernetes === undefined || minorOf(kubernetes) < SERVED_SINCE) return undefined;
-    return client
-      .list({ resource: [...KINDS.keys()].join() })
-      .catch((error: unknown) => (hasCode(error, 'forbidden', 'not-served') ? undefined : Promise.reject(error)));
+    const served = KINDS.filter(({ since }) => kubernetes !== undefined && since <= minorOf(kubernetes));
+    if (served.length === 0) return NOTHING;
+
+    return client.list({ resource: served.map(({ resource }) => resource).join() }).then(
+      (objects) => ({ kinds: served.map(({ kind }) => kind), objects }),
+      (error: unknown) => (hasCode(error, 'forbidden', 'not-served') ? NOTHING : Promise.reject(error)),
+    );
   });
 
   return {
@@ -37,24 +46,23 @@ export function withOneListing(client: ClusterClient): ClusterClient {
 
     async list(query, onPage) {
       const kinds = kindsOfWholeList(query);
-      const all = kinds && (await listAll());
-      return all ? all.filter((object) => kinds.includes(stringAt(object, 'kind'))) : client.list(query, onPage);
+      const all = kinds ? await listAll() : NOTHING;
+      if (!kinds?.every((kind) => all.kinds.includes(kind))) return client.list(query, onPage);
+      return all.objects.filter((object) => kinds.includes(stringAt(object, 'kind')));
     },
 
     async get(references) {
-      const all = await listAll();
-      if (!all) return client.get(references);
-
+      const { kinds, objects } = await listAll();
       const keys = new Set(references.map(referenceText));
-      const others = references.filter(({ kind }) => ![...KINDS.values()].includes(kind));
-      return [...all.filter((object) => keys.has(objectReferenceText(object))), ...(await client.get(others))];
+      const others = references.filter(({ kind }) => !kinds.includes(kind));
+      return [...objects.filter((object) => keys.has(objectReferenceText(object))), ...(await client.get(others))];
     },
   };
 }
 
-/** Returns the kinds that a query lists, if it asks for all objects of kinds that the listing has. */
+/** Returns the kinds that a query lists, if it asks for all objects of kinds that a listing can have. */
 function kindsOfWholeList({ resource, ...filters }: Query): readonly string[] | undefined {
-  const kinds = resource.split(',').map((name) => KINDS.get(name));
+  const kinds = resource.split(',').map((name): string | undefined => KINDS.find((row) => row.resource === name)?.kind);
   const isWhole = Object.keys(filters).length === 0 && kinds.every((kind) => kind !== undefined);
   return isWhole ? kinds : undefined;
 }

@@ -36,7 +36,7 @@ export async function readPresentObjects(
   const { request, observed, connection, facts, nativeCopies } = target;
   const client = fleet.cluster(connection.context);
 
-  const natives = withAdmission ? await nativesIfListed(client) : [];
+  const natives = withAdmission ? await nativesIfListed(client, observed.kubernetes) : [];
   const wantedAdmission = withAdmission ? [...wantedWebhooks(target), ...nativeCopies.objects] : [];
   const ownedAdmission = withAdmission ? joinReferences(ownedWebhooks(target), connection.record.native, natives) : [];
 
@@ -59,8 +59,10 @@ export async function readPresentObjects(
  * Lists the cluster's native copies. Without the right to list them it returns none, and only those in the cluster's
  * record are known. Throws `InputError`.
  */
-export function nativesIfListed(client: ClusterReader): Promise<readonly ObjectReference[]> {
-  return nativeIn(client).catch((error: unknown) => (hasCode(error, 'forbidden') ? [] : Promise.reject(error)));
+export function nativesIfListed(client: ClusterReader, kubernetes?: string): Promise<readonly ObjectReference[]> {
+  return nativeIn(client, kubernetes).catch((error: unknown) =>
+    hasCode(error, 'forbidden') ? [] : Promise.reject(error),
+  );
 }
 
 /**

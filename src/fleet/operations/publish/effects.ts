@@ -8,7 +8,7 @@ import { type LoadedView, unlessLost } from '../bundles/archive.ts';
 import type { StoredClusters } from '../documents/clusters.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { areNativeCopiesDue } from '../installation/native-copies.ts';
+import { areNativeCopiesDue, hasOutdatedMutatingCopy } from '../installation/native-copies.ts';
 import { placeholderWarnings } from '../objects/neighbours.ts';
 import { MOST_ROUTINGS, nextPin, presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, refuseConflicts, wantedView } from '../rollout/views.ts';
@@ -25,6 +25,8 @@ export interface Effects {
   readonly unconfirmed: readonly string[];
   /** Clusters whose native policies stay as they are until a sync. */
   readonly nativeCopiesDue: readonly string[];
+  /** Those of them in which a native copy goes on making a patch that the revision does not have. */
+  readonly outdatedPatches: readonly string[];
   /** Clusters whose documents cannot be read, each with the reason. They keep what they run. */
   readonly unreadable: StoredClusters['unreadable'];
   readonly diagnostics: readonly Diagnostic[];
@@ -49,6 +51,7 @@ export async function effectsOf(
   const warnings: WarningCache = new Map();
   const behind: Record<Lag, string[]> = { pending: [], unconfirmed: [] };
   const nativeCopiesDue: string[] = [];
+  const outdatedPatches: string[] = [];
 
   for (const [name, cluster] of clusters) {
     if (cluster.channel !== channelName) continue;
@@ -74,12 +77,13 @@ export async function effectsOf(
     const lag = lagOfPins(pins, connectionOf(name, cluster).record.applied, isBehind);
     if (lag) behind[lag].push(name);
     if (await areNativeCopiesDue(fleet, name, cluster, view)) nativeCopiesDue.push(name);
+    if (await hasOutdatedMutatingCopy(fleet, name, cluster, view)) outdatedPatches.push(name);
   }
 
   const pins = [...groups.values(), ...pinsOfUnreadable(current, unreadable)];
   const byMessage = new Map([...warnings.values()].flat().map((warning) => [warning.message, warning]));
   const diagnostics = [...byMessage.values()];
-  return { pins, ...behind, nativeCopiesDue, unreadable, diagnostics };
+  return { pins, ...behind, nativeCopiesDue, outdatedPatches, unreadable, diagnostics };
 }
 
 /** Warnings by all that they depend on, so that clusters which are alike compute them once. */

@@ -1,11 +1,10 @@
 /**
  * Finds the policies that have a native copy in a cluster. It reads the store and exported files, never a cluster.
- * `report` and `why` use it to say that a copy's denials leave no record, and `sync` to warn of suspended policies.
+ * `report` and `why` use it to say that a copy's denials and patches leave no record, and `sync` to warn of suspended policies.
  */
 import { join } from 'node:path';
 import { type ObjectReference, referenceOf } from '#cluster-client';
-import { nativeCopiesOf } from '#compiler/native';
-import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { type CompiledPolicies, type Phase, viewOf } from '#engine/policy';
 import type { BundleStore, Cluster } from '#runtime/bundle';
 import { createArchive, type LoadedView, unlessLost } from '../bundles/archive.ts';
 import { readClusters } from '../documents/clusters.ts';
@@ -15,20 +14,29 @@ import { DISK, type Fleet } from '../fleet.ts';
 import { NATIVE, sharedObjectsIn } from '../gitops/folder.ts';
 import { nativeCopiesAt } from '../installation/native-copies.ts';
 
+export const BINDING_KINDS: Readonly<Record<Phase, string>> = {
+  mutate: 'MutatingAdmissionPolicyBinding',
+  validate: 'ValidatingAdmissionPolicyBinding',
+};
+
+export type NativePolicies = Readonly<Record<Phase, readonly string[]>>;
+
 type CopySources = Pick<Fleet, 'store' | 'project' | 'readFile' | 'now'>;
 
 /**
- * Returns the sorted names of the policies that have a native copy in any of the named clusters, or without `names` in
- * any cluster. With `checkout`, it also finds the copies that a sync has kept in an outage. Rejects with `StoreError`.
+ * Returns, by phase, the sorted names of the policies that have a native copy in any of the named clusters, or without
+ * `names` in any cluster. With `checkout`, it also finds the copies that a sync has kept in an outage. Rejects with
+ * `StoreError`.
  */
 export async function nativePolicies(
   store: BundleStore,
   names: readonly string[],
   checkout?: Pick<Fleet, 'project' | 'now'> & Partial<Pick<Fleet, 'readFile'>>,
-): Promise<readonly string[]> {
+): Promise<NativePolicies> {
   const archive = createArchive(store);
   const sources = checkout && { readFile: DISK.readFile, ...checkout, store };
-  const found = new Set<string>();
+  const validations = new Set<string>();
+  const mutations = new Set<string>();
   for (const [name, cluster] of (await readClusters(store, names)).clusters) {
     // The last sync wrote this pin and the native copies. `backstop` is their digest, and `native` lists applied ones.
     const pin = cluster.routings?.at(-1);
@@ -38,11 +46,12 @@ export async function nativePolicies(
     if (!compiled) continue;
 
     const view = { digest: pin.digest, labels: pin.labels ?? {}, compiled };
-    const wanted = record.backstop ? nativeCopiesOf(viewOf(compiled, pin), cluster.kubernetes, []).policies : [];
+    const wanted = record.backstop ? nativeCopiesAt(checkout?.now() ?? Date.now(), name, cluster, view) : undefined;
     const kept = sources ? await keptPolicies(sources, name, cluster, view) : [];
-    for (const policy of [...wanted, ...kept]) found.add(policy);
+    for (const policy of [...(wanted?.policies ?? []), ...kept]) validations.add(policy);
+    for (const { policy } of wanted?.mutations ?? []) mutations.add(policy.name);
   }
-  return [...found].sort();
+  return { validate: [...validations].sort(), mutate: [...mutations].sort() };
 }
 
 /** Names the policies whose copies a cluster has kept. It may also name those whose copies `view` asks for. */
@@ -61,7 +70,7 @@ async function keptPolicies(
   const natives = await lastKnownNatives(sources, name, cluster);
   return policies.validating
     .map((policy) => policy.name)
-    .filter((policy) => copiedBindings(policies, policy, natives).length > 0);
+    .filter((policy) => copiedBindings(policies, policy, natives, 'validate').length > 0);
 }
 
 /**
@@ -82,7 +91,8 @@ export async function lastKnownNatives(
   const exported = sharedObjectsIn(await fleet.readFile(join(delivery.folder, name, NATIVE)));
   // A report that cannot be read must not hide the other warnings.
   const report = sender ? await readReport(fleet.store, name, cluster).catch((error: Error) => error) : {};
-  const reported = report instanceof Error ? [] : (report.proof?.objects ?? []);
+  const reported =
+    report instanceof Error ? [] : [report.proof?.objects ?? [], report.proof?.mutatingCopies ?? []].flat();
   return [...exported, ...reported].map(referenceOf);
 }
 
@@ -91,18 +101,19 @@ export async function lastKnownNatives(
  * `.<namespace>.<param>` after it if there are several params.
  */
 export function copiedBindings(
-  { validating }: CompiledPolicies,
+  { validating, mutating }: CompiledPolicies,
   policy: string,
   natives: readonly ObjectReference[],
+  phase: Phase,
 ): readonly string[] {
   // Names can have dots, so the longest match counts: `a.b` is a copy of the binding `a.b`, if there is one, not of
   // `a`.
-  const longestFirst = validating
+  const longestFirst = (phase === 'validate' ? validating : mutating)
     .flatMap(({ name: policyName, bindings }) => bindings.map(({ name }) => ({ name, policyName })))
     .sort((a, b) => b.name.length - a.name.length);
   const isOfPolicy = (copy: string): boolean =>
     longestFirst.find(({ name }) => `${copy}.`.startsWith(`${name}.`))?.policyName === policy;
 
-  const copies = natives.filter(({ kind }) => kind === 'ValidatingAdmissionPolicyBinding').map(({ name }) => name);
+  const copies = natives.filter(({ kind }) => kind === BINDING_KINDS[phase]).map(({ name }) => name);
   return [...new Set(copies.filter(isOfPolicy))];
 }

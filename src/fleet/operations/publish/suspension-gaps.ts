@@ -5,17 +5,18 @@
 
 import pMap from 'p-map';
 import { shellCommand } from '#authoring/output';
-import { nativeCopiesOf } from '#compiler/native';
+import { referenceOf } from '#cluster-client';
 import { outageOf } from '#compiler/webhook';
-import { allPolicies, viewOf } from '#engine/policy';
-import { groupsOf, stringAt } from '#engine/values';
+import { allPolicies, type Phase, viewOf } from '#engine/policy';
+import { groupsOf } from '#engine/values';
 import { type Cluster, isInEffect, StoreError } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { connectionOf, contextOf } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import { nativeCopiesAt } from '../installation/native-copies.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { describeSuspension, suspensionsIn } from '../rollout/suspensions.ts';
-import { copiedBindings, lastKnownNatives, nativePolicies } from './native-policies.ts';
+import { BINDING_KINDS, copiedBindings, lastKnownNatives, nativePolicies } from './native-policies.ts';
 
 /**
  * Describes each way in which a suspended policy can still block requests, with the clusters concerned: a native copy,
@@ -28,7 +29,8 @@ export async function suspensionGaps(
 ): Promise<readonly string[]> {
   const gapsOf = async ([name, cluster]: readonly [string, Cluster]) => {
     const texts = await Promise.all([
-      nativeCopyGap(fleet, name, cluster, policy),
+      nativeCopyGap(fleet, name, cluster, policy, 'mutate'),
+      nativeCopyGap(fleet, name, cluster, policy, 'validate'),
       outageGap(fleet, name, cluster, policy),
     ]).catch((error: unknown) => {
       if (error instanceof StoreError) return [`it is not known what else can block requests: ${error.message}`];
@@ -78,11 +80,19 @@ export function suspensionWarnings(
   return Promise.all(
     inEffect.map(async (suspension) => {
       const line = `the policy ${describeSuspension(suspension, now())}. A sync does not end that`;
-      const isNative = (await nativePolicies(store, suspension.clusters)).includes(suspension.policy);
-      return isNative ? `${line}, but keeps or restores its native copy, which denies` : line;
+      const { validate, mutate } = await nativePolicies(store, suspension.clusters);
+      if (![...validate, ...mutate].includes(suspension.policy)) return line;
+
+      const effect = validate.includes(suspension.policy) ? 'denies' : 'patches';
+      return `${line}, but keeps or restores its native copy, which ${effect}`;
     }),
   );
 }
+
+const EFFECTS_OF_COPIES: Readonly<Record<Phase, { readonly delivered: string; readonly kept: string }>> = {
+  mutate: { delivered: 'still patches', kept: 'of an earlier sync may still patch' },
+  validate: { delivered: 'still denies', kept: 'of an earlier sync may still deny' },
+};
 
 /** Says how to stop the policy's native copy, if the cluster has one. A suspension does not affect that. */
 async function nativeCopyGap(
@@ -90,6 +100,7 @@ async function nativeCopyGap(
   name: string,
   cluster: Cluster,
   policy: string,
+  phase: Phase,
 ): Promise<string | undefined> {
   // The last sync wrote this pin and the native copies.
   const pin = cluster.routings?.at(-1);
@@ -97,19 +108,18 @@ async function nativeCopyGap(
   if (!pin || !compiled) return undefined;
 
   const view = viewOf(compiled, pin);
-  const validating = view.validating.filter((candidate) => candidate.name === policy);
-  // With several params, a policy has several copies, named `<policy>.<namespace>.<param>`.
-  const wanted = nativeCopiesOf({ ...view, validating }, cluster.kubernetes, [])
-    .objects.filter((object) => `${stringAt(object, 'spec', 'policyName')}.`.startsWith(`${policy}.`))
-    .map((binding) => stringAt(binding, 'metadata', 'name'));
+  const { objects } = nativeCopiesAt(fleet.now(), name, cluster, { ...pin, labels: pin.labels ?? {}, compiled });
+  const wanted = copiedBindings(view, policy, objects.map(referenceOf), phase);
   // `backstop` is the digest of the delivered copies, and empty if there were none.
   const areDelivered = wanted.length > 0 && connectionOf(name, cluster).record.backstop;
-  const bindings = areDelivered ? wanted : copiedBindings(view, policy, await lastKnownNatives(fleet, name, cluster));
+  const bindings = areDelivered
+    ? wanted
+    : copiedBindings(view, policy, await lastKnownNatives(fleet, name, cluster), phase);
   if (bindings.length === 0) return undefined;
 
   const kubectl = ['kubectl', '--context', contextOf(fleet.project, name, cluster)];
-  const command = shellCommand([...kubectl, 'delete', 'validatingadmissionpolicybinding', ...bindings]);
-  const effect = areDelivered ? 'still denies' : 'of an earlier sync may still deny';
+  const command = shellCommand([...kubectl, 'delete', BINDING_KINDS[phase].toLowerCase(), ...bindings]);
+  const effect = EFFECTS_OF_COPIES[phase][areDelivered ? 'delivered' : 'kept'];
   return `its native copy ${effect}. \`${command}\` stops that, until a sync, Flux or Argo CD restores it`;
 }
 

@@ -111,7 +111,7 @@ export function renderingWarnings(
     ...(wanted.lacksProof && wanted.obstacle === undefined ? [waitsForProbeWarning(connection)] : []),
     ...made.diagnostics,
     ...handWrittenWarnings(input, wanted),
-    ...patchWarnings(made.routing, view, nativeCopies.policies, connection, input.testedObjects),
+    ...patchWarnings(made.routing, view, nativeCopies, connection, input.testedObjects),
     ...(document.kubernetes ? clusterWarnings(view, document.kubernetes) : []),
     ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
     ...olderPodsWarning(input, connection),

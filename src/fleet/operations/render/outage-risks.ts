@@ -34,13 +34,13 @@ export async function outageRisksIn(
   const compiled = routing && (await unlessLost(fleet.archive.policies(served.digest)));
   if (!routing || !compiled) return {};
 
-  const { policies: native } = await wantedNativeCopies(fleet, name, cluster, served);
+  const copies = await wantedNativeCopies(fleet, name, cluster, served);
   const view = viewOf(compiled, { ...served, cluster: name, now: fleet.now() });
-  const denyBindings = denyBindingsIn(routing, view, native);
+  const denyBindings = denyBindingsIn(routing, view, copies.policies);
   const outageWarnings = [
     ...(waitsForProbe(fleet, name, cluster) ? [waitsForProbeWarning(connectionOf(name, cluster))] : []),
     ...timeoutWarnings(routing),
-    ...patchWarnings(routing, view, native, connectionOf(name, cluster), await fleet.testedObjects?.()),
+    ...patchWarnings(routing, view, copies, connectionOf(name, cluster), await fleet.testedObjects?.()),
   ];
 
   return { ...(denyBindings.total > 0 && { denyBindings }), ...(outageWarnings.length > 0 && { outageWarnings }) };

@@ -10,6 +10,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupsOf, memoFor, stringAt, stringifyJson } from '#engine/values';
 import type { Connection } from '../documents/connection.ts';
+import type { WantedNativeCopies } from '../installation/native-copies.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 
 const REMEDIES = [
@@ -22,25 +23,29 @@ const REMEDIES = [
 const evidence = memoFor<RepairedObject | undefined>();
 
 /**
- * Gives a warning for each object that shows a dependency, and one for all pairs that are not known. `native` names the
- * policies that the API server runs too.
+ * Gives a warning for each object that shows a dependency, and one for all pairs that are not known. A mutation with
+ * a native copy patches in an outage too.
  *
  * A cluster with a local copy gets none, because that copy goes on patching while the function is down.
  */
 export function patchWarnings(
   routing: Routing,
   view: CompiledPolicies,
-  native: readonly string[],
+  { policies, mutations }: WantedNativeCopies,
   { service }: Connection,
   tested?: readonly TestText[],
 ): readonly Diagnostic[] {
   if (service === LOCAL_SERVICE) return [];
 
-  const pairs = patchDependencies(routing, view, native).map((pair) => ({
-    validation: pair.validation.name,
-    mutation: pair.mutation.name,
-    object: evidence(view, bindingsOf(pair), () => repairedObject(pair, view, tested)),
-  }));
+  const isSkipped = ({ mutation }: PatchDependency): boolean =>
+    !mutations.some(({ policy }) => policy.name === mutation.name);
+  const pairs = patchDependencies(routing, view, policies)
+    .filter(isSkipped)
+    .map((pair) => ({
+      validation: pair.validation.name,
+      mutation: pair.mutation.name,
+      object: evidence(view, bindingsOf(pair), () => repairedObject(pair, view, tested)),
+    }));
   const shown = groupsOf(
     pairs.flatMap(({ object, ...names }) => (object ? [{ ...names, object }] : [])),
     ({ validation, mutation }) => `${validation} ${mutation}`,

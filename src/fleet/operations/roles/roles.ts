@@ -24,9 +24,10 @@ import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
 import type { FactsSource } from '../installation/installation.ts';
 import { type Installation, installedObjects, installedSecrets } from '../installation/installation.ts';
+import { isMutatingCopy } from '../objects/installed.ts';
 import { tokenSecretIn } from '../objects/token-secret.ts';
 import { firstLabels, sideView } from '../rollout/views.ts';
-import { type Grant, PLAN_RULES, SYNC_RULES, TOKEN_GRANT, writeGrant } from './rules.ts';
+import { type Grant, MUTATING_COPIES_GRANT, PLAN_RULES, SYNC_RULES, TOKEN_GRANT, writeGrant } from './rules.ts';
 
 /**
  * Builds the ClusterRole `postern-plan`, the roles `postern-impact` for `--impact`, and their bindings to `subjects`.
@@ -61,6 +62,7 @@ export async function syncRoles(
     grants.push(
       ...installationGrants(fleet.project, name, declared, providedScope(needs, declared.secretParams), views, cluster),
       ...views.flatMap(nativeGrants),
+      ...(mayHaveMutatingCopies(name, cluster, views) ? [MUTATING_COPIES_GRANT] : []),
     );
   }
 
@@ -186,4 +188,14 @@ function nativeGrants(view: CompiledPolicies): readonly Grant[] {
     );
     return isRead ? [{ rule: rule(apiGroupOf(apiVersion), [resource.name], ['get']) }] : [];
   });
+}
+
+/** Whether a sync may have to apply a copy of a mutation, or to delete one. */
+function mayHaveMutatingCopies(
+  name: string,
+  cluster: Cluster | undefined,
+  views: readonly CompiledPolicies[],
+): boolean {
+  const { native = [] } = connectionOf(name, cluster).record;
+  return native.some(isMutatingCopy) || views.some(({ mutating }) => mutating.some(({ backstop }) => backstop));
 }

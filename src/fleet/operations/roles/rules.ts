@@ -9,7 +9,14 @@ import { REPORTS_ROLE } from '../audit/report-rights.ts';
 import { AUDIT_ROLE } from '../audit/rights.ts';
 import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
 import { resourceOf } from '../facts/rights.ts';
-import { FIRST, LATE, NATIVE_RESOURCES, PREFLIGHT, WEBHOOK_RESOURCES } from '../objects/installed.ts';
+import {
+  FIRST,
+  LATE,
+  MUTATING_RESOURCES,
+  NATIVE_RESOURCES,
+  PREFLIGHT,
+  WEBHOOK_RESOURCES,
+} from '../objects/installed.ts';
 import { PROBE_ROLE } from '../observe/rights.ts';
 import { COPY_NAME } from '../pods/local-copy.ts';
 import { PRIORITY_QUOTA } from '../pods/pod-template.ts';
@@ -32,8 +39,8 @@ const WRITE = ['create', 'patch', 'delete'];
 export const PLAN_RULES: readonly JsonObject[] = [
   rule('', ['namespaces'], ['get', 'list']),
   rule(POLICY_GROUP, [...WEBHOOK_RESOURCES, ...NATIVE_RESOURCES], ['get', 'list']),
-  // To find a native mutating policy that overrules one of postern's (`findOriginals`).
-  rule(POLICY_GROUP, ['mutatingadmissionpolicies', 'mutatingadmissionpolicybindings'], ['list']),
+  // For native copies of mutations, and for native policies that overrule one of postern's (`findOriginals`).
+  rule(POLICY_GROUP, MUTATING_RESOURCES, ['list']),
   rule('', ['configmaps', 'serviceaccounts'], ['get'], [FACTS_ACCOUNT.name, COPY_NAME]),
   rule('', ['serviceaccounts'], ['get'], [SENDER_ACCOUNT.name]),
   rule('apps', ['deployments'], ['get'], [FACTS_ACCOUNT.name, COPY_NAME]),
@@ -53,6 +60,9 @@ export const SYNC_RULES: readonly JsonObject[] = [
   rule(POLICY_GROUP, WEBHOOK_RESOURCES, WRITE, ['postern', LATE, PREFLIGHT, FIRST]),
   rule(POLICY_GROUP, NATIVE_RESOURCES, WRITE),
 ];
+
+/** What a sync needs for native copies of mutations. */
+export const MUTATING_COPIES_GRANT: Grant = { rule: rule(POLICY_GROUP, MUTATING_RESOURCES, ['get', ...WRITE]) };
 
 /**
  * The right to request a token for live facts. It is needed in a cluster that does not fill in the account's token

@@ -21,6 +21,7 @@ import {
   configurationAsJson,
   type Installed,
   isLate,
+  isMutatingCopy,
   removableNatives,
   webhookEndpointOf,
 } from '../objects/installed.ts';
@@ -56,6 +57,8 @@ export interface DriftInput extends WebhooksInput {
   readonly wanted: LoadedView;
   /** The cluster's native copies. `undefined` when they were not read. */
   readonly natives: readonly JsonObject[] | undefined;
+  /** Whether `natives` says nothing about copies of mutations. */
+  readonly omitsMutatingCopies?: boolean;
   readonly kubernetes: string | undefined;
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -83,13 +86,14 @@ export function driftOf(input: DriftInput): Drift {
   const lacksToken = credentials.kind === 'joined' && !cluster.tokens.includes(credentials.newest.token);
 
   const nativeCopies = nativeCopiesAt(input.now, name, { ...cluster, ...(kubernetes && { kubernetes }) }, wanted);
+  const comparedCopies = nativeCopies.objects.filter((copy) => !(input.omitsMutatingCopies && isMutatingCopy(copy)));
   const edits = webhookEdits(configurations, installed, connection.provider);
   const pendingSetting = changes.find((change) => change.pending)?.pending;
 
   return {
     edited: isMoving ? edits.map(withoutAddress).find(({ fields }) => fields.length > 0) : edits[0],
     setting: pendingSetting ?? (lacksToken ? 'the function does not know its new token yet' : undefined),
-    native: natives && firstNativeChange(nativeCopies.objects, natives, connection.provider),
+    native: natives && firstNativeChange(comparedCopies, natives, connection.provider),
   };
 }
 

@@ -214,7 +214,7 @@ function readNatives(
   { name, cluster, channel }: StateRequest,
   client: ClusterClient,
 ): Promise<Observation['natives']> {
-  return nativeObjectsIn(client).catch(async (error: unknown) => {
+  return nativeObjectsIn(client, cluster.kubernetes).catch(async (error: unknown) => {
     if (!hasCode(error, 'forbidden')) throw error;
     const view = wantedView(channel, name, firstLabels(name, cluster));
     const { objects } = await wantedNativeCopies(fleet, name, cluster, view);
@@ -248,6 +248,7 @@ async function readDrift({ archive, certificate }: Fleet, state: ObservedCluster
     routingId,
     installed,
     natives,
+    omitsMutatingCopies: observed.reported?.omitsMutatingCopies === true,
     kubernetes,
   });
 }

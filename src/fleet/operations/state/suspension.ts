@@ -5,16 +5,21 @@ import { referenceOf } from '#cluster-client';
 import { listAt, plural } from '#engine/values';
 import { contextOf } from '../documents/connection.ts';
 import { configurationNames, generatedIn, handWrittenIn, usesOnlyHandWritten } from '../objects/hand-written.ts';
+import { isMutatingCopy } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { ObservedClusterState } from './cluster-state.ts';
 
 /**
- * Returns the names of the native bindings that deny. A suspension through Git removes only those that Flux or Argo CD
+ * Returns the names of the native bindings that deny or patch. A suspension through Git removes only those that Flux or Argo CD
  * prunes, so one of a direct sync stays. Empty if they were not read.
  */
 export function denyingBindings({ observed: { natives = [] } }: ObservedClusterState): readonly string[] {
   return natives
-    .filter((object) => listAt(object, 'spec', 'validationActions').includes('Deny'))
+    .filter(
+      (object) =>
+        object['kind'] === 'MutatingAdmissionPolicyBinding' ||
+        listAt(object, 'spec', 'validationActions').includes('Deny'),
+    )
     .map((binding) => referenceOf(binding).name);
 }
 
@@ -25,7 +30,8 @@ export function suspensionText(state: ObservedClusterState): string {
   const remaining = denyingBindings(state);
   if (remaining.length > 0) {
     const command = shellCommand(['postern', 'suspend', name, '--context', contextOf(project, name, cluster)]);
-    const bindings = `${plural(remaining.length, 'native binding')} that can deny, such as ${remaining[0]}`;
+    const effect = state.observed.natives?.some(isMutatingCopy) ? 'deny or patch' : 'deny';
+    const bindings = `${plural(remaining.length, 'native binding')} that can ${effect}, such as ${remaining[0]}`;
     return `its webhooks are off since \`postern suspend\`, but it still has ${bindings}: run \`${command}\``;
   }
 

@@ -91,5 +91,9 @@ function listSuspendedBindings({ input, present }: PlanBasis, { nativeCopies }: 
   const absent = nativeCopies.objects.filter((object) => !present.objects?.has(objectReferenceText(object)));
 
   const view = viewOf(wanted.compiled, wanted);
-  return suspensions.flatMap(({ policy }) => copiedBindings(view, policy, absent.map(referenceOf)));
+  const references = absent.map(referenceOf);
+  return suspensions.flatMap(({ policy }) => [
+    ...copiedBindings(view, policy, references, 'mutate'),
+    ...copiedBindings(view, policy, references, 'validate'),
+  ]);
 }

@@ -318,3 +318,20 @@ it.each([
   });
   expect([code, err.includes('no sync can close')]).toEqual([exit, exit === 0]);
 });
+
+it('--outage applies native copies of mutations, and names the annotation where a copy would save a Pod', async () => {
+  const [mutation, binding] = addsTeam(`!(${HAS_TEAM})`);
+  const fixFor = async (reinvocationPolicy, annotations, ...flags) => {
+    const metadata = { ...mutation.metadata, annotations };
+    const changed = { ...mutation, metadata, spec: { ...mutation.spec, reinvocationPolicy } };
+    const folder = await folderWith([...policy('team', HAS_TEAM), changed, binding]);
+    const { out } = await run(['check', '-', '-f', folder, '--outage', '-o', 'json', ...flags], [pod('patched')]);
+    return JSON.parse(out).refusals[0]?.fix;
+  };
+  const marked = { 'postern/native': 'true' };
+
+  expect(await fixFor('IfNeeded', marked)).toBeUndefined();
+  expect(await fixFor('IfNeeded', {})).toContain('give add-team the annotation `postern/native: "true"`');
+  expect(await fixFor('Never', marked)).not.toContain('postern/native');
+  expect(await fixFor('IfNeeded', marked, '--kubernetes', '1.35')).not.toContain('postern/native');
+});

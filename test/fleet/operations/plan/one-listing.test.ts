@@ -39,9 +39,9 @@ it('an unchanged sync lists kube-system, and the admission objects once', async 
 it.each([
   ['an account may not list policies', { mayListPolicies: false }],
   ['the cluster is too old to serve them', { kubernetes: '1.29' }],
-])('if %s, the sync reads each part by itself', async (_, cluster) => {
+])('if %s, the sync lists the policies by themselves', async (_, cluster) => {
   expect(await readsOfSecondSync(cluster)).toEqual({
-    reads: expect.arrayContaining(['by name']),
+    reads: expect.arrayContaining(['validatingadmissionpolicies,validatingadmissionpolicybindings']),
     actions: [],
     enforcing: 1,
   });

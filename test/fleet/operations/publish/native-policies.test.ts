@@ -21,7 +21,7 @@ it.each([
     }));
     const natives = [...bindings, { kind: 'ValidatingAdmissionPolicy', name: 'a.b.c' }];
 
-    expect(copiedBindings(compile([policy('a'), policy('a.b')]), name, natives)).toEqual(copies);
+    expect(copiedBindings(compile([policy('a'), policy('a.b')]), name, natives, 'validate')).toEqual(copies);
   },
 );
 
@@ -30,11 +30,11 @@ it('lists the policies with a copy in the named clusters', async () => {
   const { moves } = await world.sync(COPIED);
   await world.connect('by-hand');
 
-  expect(await nativePolicies(world.store, [])).toEqual(['first', 'second']);
-  expect(await nativePolicies(world.store, ['by-hand'])).toEqual([]);
+  expect((await nativePolicies(world.store, [])).validate).toEqual(['first', 'second']);
+  expect((await nativePolicies(world.store, ['by-hand'])).validate).toEqual([]);
 
   world.lost.add(bundleKey(moves[0].channel.digest));
-  expect(await nativePolicies(world.store, [])).toEqual([]);
+  expect((await nativePolicies(world.store, [])).validate).toEqual([]);
 });
 
 it('finds the copies that a sync has kept in an outage, given the checkout', async () => {
@@ -43,7 +43,7 @@ it('finds the copies that a sync has kept in an outage, given the checkout', asy
   world.app = undefined;
   await world.sync(PLAIN);
 
-  expect(await nativePolicies(world.store, [], world.fleet())).toEqual(['first', 'second']);
+  expect((await nativePolicies(world.store, [], world.fleet())).validate).toEqual(['first', 'second']);
 });
 
 it('finds the copies that an export has kept in an outage, and none once they are gone', async () => {
@@ -53,9 +53,9 @@ it('finds the copies that an export has kept in an outage, and none once they ar
   await deliver();
   world.app = undefined;
   await sync(PLAIN);
-  expect(await nativePolicies(world.store, [], ci())).toEqual(['first', 'second']);
+  expect((await nativePolicies(world.store, [], ci())).validate).toEqual(['first', 'second']);
 
   world.app = start();
   await sync(PLAIN);
-  expect(await nativePolicies(world.store, [], ci())).toEqual([]);
+  expect((await nativePolicies(world.store, [], ci())).validate).toEqual([]);
 });

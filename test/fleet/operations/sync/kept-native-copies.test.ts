@@ -8,7 +8,7 @@ import { createWorld } from '../world.ts';
 const withCopies = (names) =>
   ['guard', 'strict'].map((name) => policy(name, NOT_BAD, names.includes(name) ? NATIVE : {}));
 const BOTH = ['guard', 'strict'];
-const namedOn = (machine) => nativePolicies(machine.store, [], machine);
+const namedOn = async (machine) => (await nativePolicies(machine.store, [], machine)).validate;
 
 describe.each([[[]], [['guard']]])('if the revision has the copies %j', (remaining) => {
   async function exportInOutage({ hasSender }) {

@@ -125,7 +125,10 @@ it('refuses a native copy that is too large, before it publishes', async () => {
 
 it('names a policy that denies the probe, and removes a native copy without one', async () => {
   await sync([MAPS, policy('old', NOT_BAD, NATIVE)]);
-  expect([await nativePolicies(world.store, []), await nativePolicies(world.store, ['dev'])]).toEqual([['old'], []]);
+  expect([
+    (await nativePolicies(world.store, [])).validate,
+    (await nativePolicies(world.store, ['dev'])).validate,
+  ]).toEqual([['old'], []]);
   const text = "ValidatingAdmissionPolicy 'owner' with binding 'b' denied request: no";
   prod.client.dryRun = async () => ({ isAdmitted: false, text });
   expect((await sync([MAPS])).failure).toMatch(/'owner' denies the probe.*match condition/);

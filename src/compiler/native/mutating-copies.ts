@@ -1,0 +1,63 @@
+/**
+ * Builds native copies of mutating policies. A copy patches before any webhook is called, and the function goes on
+ * evaluating the policy. The prefilter then sees an object that needs no patch, and makes no call.
+ *
+ * This file has what a policy must meet by itself. authoring/lint/copied-mutations.ts chooses among such policies.
+ */
+import { minorOf, POLICY_GROUP } from '#engine/kubernetes';
+import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
+import type { JsonObject } from '#engine/values';
+import { withInlineParams } from './inline-params.ts';
+import { nativeManifestsOf } from './manifests.ts';
+import { outside, whyClusterCannotRun } from './native-copies.ts';
+import { type OwnRequests, withoutOwnRequests } from './own-requests.ts';
+import { mutationWithExceptions } from './with-exceptions.ts';
+
+/** The first minor version whose API server gets copies. The beta API of earlier ones crashes on some JSON Patches. */
+export const MUTATING_COPIES_SINCE = 36;
+
+/** The settings of a cluster that decide whether a mutation gets a copy. */
+export interface CopyingCluster {
+  readonly kubernetes?: string | undefined;
+  readonly mutateFirst?: boolean | undefined;
+}
+
+/** Says why a mutation cannot have a copy, whatever the other policies are. `undefined` if it can. */
+export function whyNoMutatingCopy(
+  policy: CompiledMutatingPolicy,
+  view: CompiledPolicies,
+  { kubernetes, mutateFirst }: CopyingCluster,
+): string | undefined {
+  if (kubernetes !== undefined && minorOf(kubernetes) < MUTATING_COPIES_SINCE)
+    return `a native copy of a mutation needs Kubernetes 1.${MUTATING_COPIES_SINCE}`;
+
+  const missing = whyClusterCannotRun(policy, view, kubernetes);
+  if (missing !== undefined) return missing;
+  if (policy.reinvocationPolicy !== 'IfNeeded')
+    return 'with a native copy it would run twice, so it needs `reinvocationPolicy: IfNeeded`';
+  if (!mutateFirst) return 'without `mutateFirst`, a native copy would overtake the webhooks of others';
+  if (withInlineParams(policy, view.params).some(({ paramKind }) => paramKind))
+    return 'a native copy of a mutation needs all its params among the policy files';
+  if (matchesMoreThanWebhooks(policy))
+    return `a native copy would patch what no webhook gets, because its rules have a wildcard or the group ${POLICY_GROUP}`;
+  return undefined;
+}
+
+function matchesMoreThanWebhooks({ matchConstraints }: CompiledMutatingPolicy): boolean {
+  return (matchConstraints?.resourceRules ?? []).some(
+    ({ apiGroups = [], resources = [] }) =>
+      apiGroups.includes(POLICY_GROUP) || [...apiGroups, ...resources].some((name) => name.includes('*')),
+  );
+}
+
+/** Returns the manifests of a mutation's copies, each with its bindings. The arguments are as for `nativeCopiesOf`. */
+export function mutatingCopiesOf(
+  policy: CompiledMutatingPolicy,
+  view: CompiledPolicies,
+  excluded: readonly string[],
+  own: OwnRequests = {},
+): readonly JsonObject[] {
+  const narrowed = withoutOwnRequests(outside(excluded, policy), own);
+  const excepted = mutationWithExceptions(narrowed, view.activeExceptions);
+  return withInlineParams(excepted, view.params).flatMap(nativeManifestsOf);
+}
