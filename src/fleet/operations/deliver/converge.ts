@@ -88,7 +88,13 @@ async function followMove<Result>(
   next: Step<Result>,
 ): Promise<Outcome<Result>> {
   const { request, input, observed, served } = planned;
-  const published = await readPublished(fleet, request, input.published, channel, observed.installed?.routings);
+  const published = await readPublished(
+    fleet,
+    request,
+    input.published.documents,
+    channel,
+    observed.installed?.routings,
+  );
   return renderAgain(planned, { ...input, published, now: fleet.now() }, async (plan) =>
     plan.served.routing === served.routing ? next(plan) : observeAgain(request, channel, next),
   );

@@ -42,7 +42,7 @@ export async function loosen(fleet: Fleet, plan: Plan, { deniedBy }: ProbeCause)
  */
 export function unneededNative({ published }: Plan, prune: readonly ObjectReference[]): readonly ObjectReference[] {
   if (published.channel.restored) return prune;
-  const { validating } = viewOf(published.wanted.compiled, published.wanted);
+  const { validating } = viewOf(published.views.wanted.compiled, published.views.wanted);
   const enforcedNames = validating.flatMap(({ name, bindings }) => bindings.flatMap((binding) => [name, binding.name]));
 
   // A policy with several params has a copy for each, named `<policy>.<namespace>.<param>`.

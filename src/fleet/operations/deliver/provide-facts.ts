@@ -54,7 +54,7 @@ export function provideInCluster(options: ProviderOptions): FactsProvider {
     // The snapshot is read again, because the plan has the one from before this sync.
     async isLastStateEnough({ store }, { request, published }, cluster) {
       const snapshot = await observeSnapshot(store, request.name, cluster);
-      return snapshot?.kind !== 'stored' || !exceedsLastState(snapshot.sources, published.wanted);
+      return snapshot?.kind !== 'stored' || !exceedsLastState(snapshot.sources, published.views.wanted);
     },
   };
 }

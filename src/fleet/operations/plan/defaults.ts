@@ -12,7 +12,7 @@ import { isInOutage } from './outage.ts';
 /** Chooses the defaults of a sync. It probes the function only for a cluster that lacks one. */
 export const chooseSyncDefaults: ChooseDefaults = async (fleet, input) => {
   const { name, settings, isIncident = false } = input.request;
-  const { before } = input.published;
+  const { before } = input.published.documents;
   const defaults = defaultsForSync(name, before, isIncident);
   if (!before) return defaults;
 
@@ -25,5 +25,12 @@ export const chooseSyncDefaults: ChooseDefaults = async (fleet, input) => {
 };
 
 /** Chooses the defaults of `connect` and `rotate`. */
-export const chooseConnectDefaults: ChooseDefaults = async ({ project }, { request, published: { before } }) =>
-  request.isIncident ? keptDefaults(request.name, before) : defaultsForConnect(project, request.name, before);
+export const chooseConnectDefaults: ChooseDefaults = async (
+  { project },
+  {
+    request,
+    published: {
+      documents: { before },
+    },
+  },
+) => (request.isIncident ? keptDefaults(request.name, before) : defaultsForConnect(project, request.name, before));

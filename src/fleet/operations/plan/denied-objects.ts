@@ -140,7 +140,7 @@ async function readEnforcedPolicies(
 ): Promise<readonly PresentPolicies[]> {
   if (present.installed && isSuspended(present.installed)) return [];
 
-  const { applied } = connectionOf(request.name, published.before).record;
+  const { applied } = connectionOf(request.name, published.documents.before).record;
   const seen = [observed.installed, present.installed].flatMap((installed) =>
     (installed?.routings ?? []).map((id) => ({ id, configurations: installed?.configurations ?? [] })),
   );
@@ -182,7 +182,7 @@ export function getWantedPolicies(
   { request, published, now }: RenderInput,
   { connection }: ClusterTarget,
 ): EnforcedPolicies {
-  const { compiled, labels } = published.wanted;
+  const { compiled, labels } = published.views.wanted;
   return {
     view: viewOf(compiled, { cluster: request.name, labels, now }),
     excluded: excludedNamespacesOf(routingOptionsOf(connection)),

@@ -16,7 +16,14 @@ import type { RenderInput } from '../render/input.ts';
  * not accept: the field is gone, or its newest entry has lost its `generation`. A sync with access reads the token from
  * the cluster, and so needs no such guard.
  */
-export function refuseEditedCredentials({ request, published: { before }, observed, given }: RenderInput): void {
+export function refuseEditedCredentials({
+  request,
+  published: {
+    documents: { before },
+  },
+  observed,
+  given,
+}: RenderInput): void {
   const { name, credentials } = request;
   const fix = `restore it from Git, or run \`postern join ${name}\``;
 

@@ -29,7 +29,7 @@ export async function inspectCluster(
   if (absentNamespaces.length > 0)
     return { ...basis, input: { ...input, given: { ...input.given, absentNamespaces } } };
 
-  const present = await readPresentObjects(fleet, target, input.published.before, options);
+  const present = await readPresentObjects(fleet, target, input.published.documents.before, options);
   const { excepted, warnings } = await findDeniedObjects(fleet, input, target, present);
   const advice = [
     ...(await clusterWarnings(fleet, target)),

@@ -55,7 +55,9 @@ export async function inspectExport(
   target: ClusterTarget,
 ): Promise<PlanBasis> {
   const { request, published, observed } = input;
-  const unmet = published.before ? await conditionWarnings(fleet, request.name, published.before, observed) : [];
+  const unmet = published.documents.before
+    ? await conditionWarnings(fleet, request.name, published.documents.before, observed)
+    : [];
   const originals = await originalWarnings(fleet, target);
   const { denied, excepted, warnings } = await findDeniedObjects(fleet, input, target, present);
 

@@ -3,13 +3,13 @@
 import type { Channel } from '#runtime/bundle';
 import type { Defaults } from '../documents/defaults.ts';
 import type { Fleet } from '../fleet.ts';
-import type { ClusterRequest, PublishedState, RenderInput } from '../render/input.ts';
+import type { ClusterDocuments, ClusterRequest, RenderInput } from '../render/input.ts';
 import type { ClusterKnowledge } from './observation.ts';
 import { readPublished } from './published.ts';
 import { secretsFor } from './secrets.ts';
 
 /** A cluster as a delivery has observed it. */
-export interface KnownCluster extends ClusterKnowledge, Pick<PublishedState, 'before' | 'last'> {
+export interface KnownCluster extends ClusterKnowledge, ClusterDocuments {
   readonly request: ClusterRequest;
 }
 

@@ -36,7 +36,7 @@ export function compare(basis: PlanBasis, target: ClusterTarget): Plan {
     ...target,
     ...basis,
     published,
-    before: published.before,
+    before: published.documents.before,
     changes: diffCluster(target, basis.present),
     diagnostics: [...target.diagnostics, ...basis.advice],
   };

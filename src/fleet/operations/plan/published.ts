@@ -10,7 +10,7 @@ import { iso, rollbackTarget } from '../documents/channels.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
-import type { ClusterRequest, PublishedState } from '../render/input.ts';
+import type { ClusterDocuments, ClusterRequest, PublishedState } from '../render/input.ts';
 import { nextPin, presentPins } from '../rollout/pins.ts';
 import { firstLabels, type Side, sideView, wantedView } from '../rollout/views.ts';
 
@@ -23,19 +23,21 @@ import { firstLabels, type Side, sideView, wantedView } from '../rollout/views.t
 export async function readPublished(
   fleet: Fleet,
   { name, settings }: ClusterRequest,
-  { before, last }: Pick<PublishedState, 'before' | 'last'>,
+  documents: ClusterDocuments,
   channel: Channel,
   inUse: Installed['routings'] = [],
 ): Promise<PublishedState> {
   const { archive } = fleet;
   const { channel: channelName = fleet.project.channel, labels: declared = {} } = settings;
-  const first = before?.channel === channelName ? firstLabels(name, before) : declared;
-  const view = wantedView(channel, name, first);
+  const { before, last } = documents;
+  const isJoining = before?.channel !== channelName;
+  const labelsAtJoin = isJoining ? declared : firstLabels(name, before);
+  const view = wantedView(channel, name, labelsAtJoin);
   const wanted = { ...view, compiled: await archive.policies(view.digest) };
 
   const load = async (side: Side | undefined): Promise<LoadedView | undefined> => {
     const compiled = side && (await unlessLost(archive.policies(side.digest)));
-    return compiled && { ...sideView(side, name, first), compiled };
+    return compiled && { ...sideView(side, name, labelsAtJoin), compiled };
   };
 
   // Find the revision that answers the installed webhooks.
@@ -49,19 +51,21 @@ export async function readPublished(
   const { recipe } = connectionOf(name, last).record;
   const recipeRouting = recipe && (await unlessLost(archive.routing(recipe.routing)));
 
-  return {
-    before,
-    last,
-    channelName,
-    channel,
-    first,
+  const views = {
     wanted,
     stable: await load(channel),
     candidate: await load(channel.candidate),
-    previous: await load(await previousOf(fleet, channelName, channel)),
+    rollback: await load(await findRollbackTarget(fleet, channelName, channel)),
+    running: running && viewOf(running, answering),
+  };
+  return {
+    documents,
+    channelName,
+    channel,
+    labelsAtJoin,
+    views,
     pins,
     restored,
-    running: running && viewOf(running, answering),
     recipe: recipeRouting && { ...recipe, entries: recipeRouting.entries },
   };
 }
@@ -72,7 +76,7 @@ const rollbackTargets = new WeakMap<Channel, Promise<Channel | undefined>>();
 /**
  * Returns the revision that a rollback would restore. A failure is not kept, so the next cluster asks the store again.
  */
-function previousOf(fleet: Fleet, name: string, channel: Channel): Promise<Channel | undefined> {
+function findRollbackTarget(fleet: Fleet, name: string, channel: Channel): Promise<Channel | undefined> {
   const target = rollbackTargets.get(channel) ?? rollbackTarget(fleet, name, channel);
   rollbackTargets.set(channel, target);
   target.catch(() => rollbackTargets.delete(channel));
@@ -86,7 +90,11 @@ async function readPins(
   { archive, store, now }: Fleet,
   name: string,
   before: Cluster,
-  { channelName, channel, wanted: { digest, labels } }: Pick<PublishedState, 'channelName' | 'channel' | 'wanted'>,
+  {
+    channelName,
+    channel,
+    wanted: { digest, labels },
+  }: Pick<PublishedState, 'channelName' | 'channel'> & { readonly wanted: LoadedView },
   inUse: Installed['routings'],
 ): Promise<Pick<PublishedState, 'pins' | 'restored'>> {
   const followed = before.channel === channelName ? channel : (await readChannel(store, before.channel))?.channel;

@@ -25,7 +25,10 @@ export async function refuseRestoredStore(
   installed: Installed | undefined,
 ): Promise<void> {
   const { request, published } = input;
-  const { before, channelName } = published;
+  const {
+    documents: { before },
+    channelName,
+  } = published;
   if (!before || !installed || request.allowsRestoredStore || opensCluster(input, installed)) return;
 
   // A sync that has begun to replace these webhooks may finish, as the second one after a lost bucket must. `backstop`

@@ -49,7 +49,7 @@ export function orderedConfigurations(
   address: WebhookAddress,
   connection: Connection,
 ): readonly CommentedDocument[] {
-  const { wanted, running } = input.published;
+  const { wanted, running } = input.published.views;
   const view = viewOf(wanted.compiled, connection);
   const configurations = clusterConfigurations(routing, address, view, connection.record.hasLate);
   // The usual order is mutating, validating, late. Reversed, the validating one comes before the main mutating one, and

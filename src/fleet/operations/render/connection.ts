@@ -39,9 +39,9 @@ type StoredSettings = Pick<DeclaredCluster, keyof typeof CONNECTION_FIELDS>;
 export function nextConnection(input: RenderInput, { isRotating }: AcceptedCredentials): Connection {
   const { request, project, published, observed, defaults } = input;
   const { name, settings } = request;
-  const last = connectionOf(name, published.last);
+  const last = connectionOf(name, published.documents.last);
   const known = { ...last, provider: observed.provider ?? last.provider };
-  const declared = declaredConnection(project, name, settings, known, published.wanted.labels, defaults.values);
+  const declared = declaredConnection(project, name, settings, known, published.views.wanted.labels, defaults.values);
 
   const ordered = waitsForNativeCopies(input) ? without(declared, 'mutateFirst') : declared;
   const waitsForProof = declared.failClosed === true && !failsClosedNow(input, declared);
@@ -102,7 +102,13 @@ function failsClosedNow(input: RenderInput, declared: Connection): boolean {
 }
 
 /** Whether the API server is known to reach the function: by a probe of this command, or of an earlier one. */
-function hasProof({ request, published: { before, last }, given }: RenderInput): boolean {
+function hasProof({
+  request,
+  published: {
+    documents: { before, last },
+  },
+  given,
+}: RenderInput): boolean {
   const known = connectionOf(request.name, last);
   if (given.isProved || known.record.mayFailClosed) return true;
 
@@ -145,7 +151,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
       'suffixes',
     ),
     ...nextSuffixes(input, known),
-    firstLabels: published.first,
+    firstLabels: published.labelsAtJoin,
     salt: secrets.salt,
     ...(callerDigest && { callerDigest }),
     ...(isAudited(settings) && project.ownerLabel !== undefined && { ownerLabel: project.ownerLabel }),
@@ -156,7 +162,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
     ...(isWithoutCluster(delivery) && known.out !== undefined && { out: known.out }),
     ...(applied !== undefined && second === undefined && { applied }),
     ...(handWritten !== undefined && { handWritten }),
-    ...(forgets && published.previous && { forgotten: published.previous.digest }),
+    ...(forgets && published.views.rollback && { forgotten: published.views.rollback.digest }),
   };
 }
 
@@ -174,13 +180,13 @@ function hasHandWritten(
   { request, published, observed: { installed } }: RenderInput,
   known: ClusterRecord,
 ): boolean | undefined {
-  const isSeen = handWrittenIn(installed, published.before).length > 0;
+  const isSeen = handWrittenIn(installed, published.documents.before).length > 0;
   const hasOnlyGenerated = !isSeen && Boolean(installed?.configurations.length);
   // A sync only corrects the mark.
   if (request.delivery.kind !== 'by-hand') return known.handWritten && !hasOnlyGenerated;
 
   if (request.asksForUrls || isSeen) return true;
-  return !published.before || hasOnlyGenerated ? false : known.handWritten;
+  return !published.documents.before || hasOnlyGenerated ? false : known.handWritten;
 }
 
 /**
@@ -198,7 +204,7 @@ function nextUid(
   if (observed.uid && !observed.reported) return observed.uid;
 
   const newestKey = credentials.kind === 'joined' ? credentials.newest.key : undefined;
-  const isKeyNew = newestKey !== undefined && published.before?.keys?.includes(newestKey) === false;
+  const isKeyNew = newestKey !== undefined && published.documents.before?.keys?.includes(newestKey) === false;
   if (isKeyNew) return undefined;
   if (known.uid !== undefined) return known.uid;
 

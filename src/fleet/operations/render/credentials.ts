@@ -45,7 +45,14 @@ export function renderCredentials(input: RenderInput): AcceptedCredentials {
  * it.
  */
 function joinedCredentials(
-  { request, published: { before, last }, observed, secrets }: RenderInput,
+  {
+    request,
+    published: {
+      documents: { before, last },
+    },
+    observed,
+    secrets,
+  }: RenderInput,
   declared: readonly ClusterCredential[],
   newest: ClusterCredential,
 ): AcceptedCredentials {
@@ -84,7 +91,7 @@ function joinedCredentials(
 function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCredentials {
   const { request, published, observed, given, secrets } = input;
   const { senderKey, derivedKey } = secrets;
-  const wasRotating = connectionOf(request.name, published.last).isRotating === true;
+  const wasRotating = connectionOf(request.name, published.documents.last).isRotating === true;
 
   // After an export, somebody else applies the webhooks, so the old token ends only once the new one is seen in use.
   // Where the new webhooks take effect at once, the old token ends after the probe through them.
@@ -108,7 +115,12 @@ function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCr
  * existing sender keeps the store that it has. A new one uses the function if `sync` deploys it and the function has
  * the store routes, so it needs no access to the bucket although the cluster has not joined.
  */
-function usesFunctionAsStore({ request, published: { last } }: RenderInput): boolean {
+function usesFunctionAsStore({
+  request,
+  published: {
+    documents: { last },
+  },
+}: RenderInput): boolean {
   return last?.keys !== undefined || (request.hasStoreRoutes === true && senderKeyOf(request.name, last) === undefined);
 }
 

@@ -20,9 +20,9 @@ const EFFECTS: Readonly<Record<WebhookSettingName, string>> = {
 /** Returns one warning for a connected cluster that lacks a default, and none for any other. */
 export function defaultWarnings({ request, project, published, defaults }: RenderInput): readonly Diagnostic[] {
   const { name, settings } = request;
-  const stored = connectionOf(name, published.before);
+  const stored = connectionOf(name, published.documents.before);
   if (defaults.kind === 'postponed') return [postponedWarning(missingDefaults(project, settings, defaults.values))];
-  if (!published.before || stored.record.hasDefaults) return [];
+  if (!published.documents.before || stored.record.hasDefaults) return [];
 
   const gained = missingDefaults(project, settings, storedWebhookSettings(stored), defaults.values);
   if (gained.length === 0) return [];

@@ -25,7 +25,16 @@ export function factsSource(
  * command with access to the cluster can fetch. So an export keeps live facts if the cluster has them, but cannot start
  * them.
  */
-export function usesSnapshots({ request, published: { last }, given }: RenderInput, connection: Connection): boolean {
+export function usesSnapshots(
+  {
+    request,
+    published: {
+      documents: { last },
+    },
+    given,
+  }: RenderInput,
+  connection: Connection,
+): boolean {
   // `any` means that this command has access to the cluster.
   const hasToken = given.facts === 'any' || last?.facts?.source === 'live';
 
@@ -44,7 +53,12 @@ export function usesSnapshots({ request, published: { last }, given }: RenderInp
  * credentials the delivery must first fetch from the cluster.
  */
 export function factsField(
-  { published: { last }, given }: RenderInput,
+  {
+    published: {
+      documents: { last },
+    },
+    given,
+  }: RenderInput,
   { source, credentials }: Installation,
 ): Cluster['facts'] {
   if (source === 'snapshot') return { source, maxAgeSeconds: FACTS_MAX_AGE_SECONDS, key: credentials.senderKey };

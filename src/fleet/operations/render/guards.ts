@@ -43,7 +43,7 @@ const OLDEST_MINOR = 25;
 export function refuseUnworkable({ request, project, published }: RenderInput, kubernetes: string | undefined): void {
   const { name, settings, credentials } = request;
   refuseOldVersion(name, kubernetes);
-  refuseConflicts(published.wanted.compiled, name, published.wanted.labels);
+  refuseConflicts(published.views.wanted.compiled, name, published.views.wanted.labels);
 
   if (!settings.localCopy) return;
   if (credentials.kind !== 'joined' || settings.localCertificate === undefined)
@@ -87,7 +87,11 @@ export function lacksSecretParams(input: RenderInput, { facts }: FleetRouting): 
 }
 
 /** Whether a binding that fails closed has a Secret as its param. */
-function enforcesWithSecret({ published: { wanted } }: RenderInput): boolean {
+function enforcesWithSecret({
+  published: {
+    views: { wanted },
+  },
+}: RenderInput): boolean {
   return scopeOf(closingView(viewOf(wanted.compiled, wanted))).params.some(isSecret);
 }
 
@@ -99,11 +103,11 @@ export function renderingWarnings(
 ): readonly Diagnostic[] {
   const { request, published } = input;
   const { connection, document, nativeCopies } = wanted;
-  const view = viewOf(published.wanted.compiled, connection);
+  const view = viewOf(published.views.wanted.compiled, connection);
   const isByHand = request.delivery.kind === 'by-hand';
   const getsNewWebhooks =
-    published.before?.routings?.at(-1)?.routing !== document.routings?.at(-1)?.routing ||
-    connectionOf(request.name, published.before).service !== connection.service;
+    published.documents.before?.routings?.at(-1)?.routing !== document.routings?.at(-1)?.routing ||
+    connectionOf(request.name, published.documents.before).service !== connection.service;
   const dependence = { hasCopy: request.settings.localCopy === true, facts: wanted.facts.source };
 
   return [

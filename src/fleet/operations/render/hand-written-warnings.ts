@@ -13,7 +13,7 @@ export function handWrittenWarnings(
   { request, observed, published }: RenderInput,
   { connection, configurations }: Pick<WantedState, 'connection' | 'configurations'>,
 ): readonly Diagnostic[] {
-  const handWritten = handWrittenIn(observed.installed, published.before);
+  const handWritten = handWrittenIn(observed.installed, published.documents.before);
   const isByHand = request.delivery.kind === 'by-hand';
   const warnings: Diagnostic[] = [];
 

@@ -81,33 +81,40 @@ export type RestorableFields = Pick<Cluster, 'tokens' | 'keys' | 'facts' | 'conn
 
 /** What the store has for a cluster. */
 export interface PublishedState {
-  /** The cluster's document in the store. Absent for a new cluster. */
-  readonly before: Cluster | undefined;
-  /** `before`, or what earlier files say of a cluster that the store has lost. */
-  readonly last: RestorableFields | undefined;
+  readonly documents: ClusterDocuments;
   readonly channelName: string;
   readonly channel: Channel;
-  /**
-   * The cluster's labels in revisions that list none for it: those with which it joined the channel, or joins it now.
-   */
-  readonly first: Labels;
-  /** What the cluster should run. */
-  readonly wanted: LoadedView;
-  /**
-   * The channel's own bundle, its canary or shadow, and what a rollback would go back to. Each is absent when its
-   * bundle is lost.
-   */
-  readonly stable?: LoadedView | undefined;
-  readonly candidate?: LoadedView | undefined;
-  readonly previous?: LoadedView | undefined;
-  /** The routings of `before`, the newest last, each pinned to the newest revision of `channel` that it covers. */
+  /** The labels with which the cluster joined the channel, or joins it now. Revisions that list none for it use them. */
+  readonly labelsAtJoin: Labels;
+  readonly views: PublishedViews;
+  /** The routings of the stored document, the newest last, each pinned to the newest revision of `channel` that it covers. */
   readonly pins: readonly ClusterRouting[];
   /** The pins of retired routings that the cluster uses again, for example after a restore from a backup. */
   readonly restored: readonly ClusterRouting[];
-  /** The policies that answer the cluster's present webhooks. */
-  readonly running?: CompiledPolicies | undefined;
   /** What the newest routing was made from. */
   readonly recipe?: Parameters<MakeRouting>[3];
+}
+
+/** What is known of a cluster's document before this command changes it. */
+export interface ClusterDocuments {
+  /** The document in the store. Absent for a new cluster. */
+  readonly before: Cluster | undefined;
+  /** `before`, or what earlier files say of a cluster that the store has lost. */
+  readonly last: RestorableFields | undefined;
+}
+
+/** The versions of the policies that matter for a cluster. An optional one is also absent if its bundle is lost. */
+export interface PublishedViews {
+  /** What the cluster should run. That is `stable`, or `candidate` if the cluster is in a canary. */
+  readonly wanted: LoadedView;
+  /** The channel's own bundle. */
+  readonly stable?: LoadedView | undefined;
+  /** The channel's canary or shadow. */
+  readonly candidate?: LoadedView | undefined;
+  /** What a rollback would go back to. */
+  readonly rollback?: LoadedView | undefined;
+  /** What answers the cluster's present webhooks. */
+  readonly running?: CompiledPolicies | undefined;
 }
 
 /**

@@ -141,7 +141,7 @@ export function reserveOf(
     decisiveFields,
     clusterTokens,
     routings.at(-1)?.routing ?? '',
-    published.wanted.digest,
+    published.views.wanted.digest,
   ]);
 
   const isCurrent = keepsWebhooks || stamp === stampOf(source, text);

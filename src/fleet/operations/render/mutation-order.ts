@@ -30,7 +30,7 @@ function hasOtherName({ observed, given }: RenderInput, { mutateFirst }: Connect
 
 /** Whether `mutateFirst` changes now, or webhooks are left under the name that it no longer uses. */
 export function isSwitchingOrder(input: RenderInput, connection: Connection): boolean {
-  const { before } = input.published;
+  const { before } = input.published.documents;
   const isChanged = before && connectionOf(input.request.name, before).mutateFirst !== connection.mutateFirst;
   return isChanged || hasOtherName(input, connection);
 }
@@ -46,7 +46,7 @@ export function waitsForNativeCopies(input: RenderInput): boolean {
   const isWanted = wantedSettings(input).mutateFirst;
   // Only an export has to wait, because Flux or Argo CD applies the objects later. A sync with access
   // applies the native copies first by itself (deliver/apply.ts).
-  if (!isWanted || !given.isExport || connectionOf(request.name, published.before).mutateFirst) return false;
+  if (!isWanted || !given.isExport || connectionOf(request.name, published.documents.before).mutateFirst) return false;
 
   return (observed.natives ?? given.exportedNatives ?? []).some(mayDenyFirstConfiguration);
 }

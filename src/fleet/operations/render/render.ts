@@ -53,7 +53,7 @@ const ASSUMED_VERSIONS = { unfiltered: '1.29', filtered: `1.${PREFILTER_SINCE}` 
 export function renderCluster(input: RenderInput): WantedState {
   const { request, published, observed, now } = input;
   const { name, settings } = request;
-  const kubernetes = observed.kubernetes ?? settings.kubernetes ?? published.before?.kubernetes;
+  const kubernetes = observed.kubernetes ?? settings.kubernetes ?? published.documents.before?.kubernetes;
   refuseUnworkable(input, kubernetes);
 
   // Choose the credentials, the routing and the Pods. `made` is the newest routing, with its id.
@@ -82,7 +82,7 @@ export function renderCluster(input: RenderInput): WantedState {
     : [];
 
   // Make the objects.
-  const { digest, labels } = published.wanted;
+  const { digest, labels } = published.views.wanted;
   const wanted = {
     ...stage,
     document,
@@ -95,7 +95,7 @@ export function renderCluster(input: RenderInput): WantedState {
     reserve,
     facts: wantedFacts(input, { ...design, installation: { ...design.installation, reserve } }, stage),
     configurations: [...orderedConfigurations(input, made.routing, address, connection), ...preflight],
-    nativeCopies: nativeCopiesAt(now, name, document, published.wanted),
+    nativeCopies: nativeCopiesAt(now, name, document, published.views.wanted),
     lacksSecrets: lacksSecretParams(input, made.routing),
   };
   return { ...wanted, diagnostics: [...renderingWarnings(input, wanted, made), ...copyWarnings(input, copy, reserve)] };
@@ -117,7 +117,7 @@ function designOf(
   const { request, project, certificate, published } = input;
   const { name, settings } = request;
   const routed = routingsOf(input, connection, kubernetes);
-  const audited = [published.wanted, published.candidate, coveredPrevious(published, connection)];
+  const audited = [published.views.wanted, published.views.candidate, coveredPrevious(published, connection)];
 
   const installation: Installation = {
     project,
@@ -163,7 +163,17 @@ function getsSender(
  * Completes `connection.record`, in which commands remember things about a cluster from one sync to the next. This adds
  * what depends on the routing, the sender and the objects. `RECORD` in documents/connection.ts explains each field.
  */
-function recordOf({ request, published: { before }, observed, given }: RenderInput, design: Design): ClusterRecord {
+function recordOf(
+  {
+    request,
+    published: {
+      documents: { before },
+    },
+    observed,
+    given,
+  }: RenderInput,
+  design: Design,
+): ClusterRecord {
   const { connection, made, routings, installation } = design;
   const { source, credentials } = installation;
 
@@ -234,7 +244,7 @@ function wantedFacts(
   const inFiles = [made.id, ...(stage.keepsWebhooks ? (given.lastRendered?.installed.routings ?? []) : [])];
   const served = given.isExport ? routings.filter(({ routing }) => inFiles.includes(routing)) : routings;
   const needed = providedScope(served, connection.secretParams);
-  const previouslyNeeded = providedScope(published.before?.routings ?? [], connection.secretParams);
+  const previouslyNeeded = providedScope(published.documents.before?.routings ?? [], connection.secretParams);
 
   const withAllRoles = installedObjects(installation, needed);
   const unseen = unseenNamespaces(input, source, withAllRoles);
@@ -245,7 +255,7 @@ function wantedFacts(
   // With live facts, the function may read what the stored document's routings need until the new document replaces it.
   // So if rights are taken away, `interim` has the same objects with both the old and the new rights.
   const narrowsRights =
-    source === 'live' && published.before?.facts?.source === 'live' && !holdsScope(needed, previouslyNeeded);
+    source === 'live' && published.documents.before?.facts?.source === 'live' && !holdsScope(needed, previouslyNeeded);
   const kept = indexObjects(objects);
   const withOldRights = narrowsRights
     ? applicable(installedObjects(installation, joinScopes([previouslyNeeded, needed])))
@@ -266,7 +276,13 @@ function wantedFacts(
  * ones. If there is no document, the cluster's files or its token show that one was lost.
  */
 function hasLostRoutings(
-  { request, published: { before, last }, observed }: RenderInput,
+  {
+    request,
+    published: {
+      documents: { before, last },
+    },
+    observed,
+  }: RenderInput,
   { tokens }: AcceptedCredentials,
 ): boolean {
   // Each record since format 3 has `firstLabels`.

@@ -49,8 +49,11 @@ export function routingsOf(input: RenderInput, connection: Connection, kubernete
 }
 
 /** The previous revision, unless the user has given up the rollback to it. */
-export function coveredPrevious({ previous }: PublishedState, { record }: Connection): LoadedView | undefined {
-  return previous?.digest === record.forgotten ? undefined : previous;
+export function coveredPrevious(
+  { views: { rollback } }: PublishedState,
+  { record }: Connection,
+): LoadedView | undefined {
+  return rollback?.digest === record.forgotten ? undefined : rollback;
 }
 
 /**
@@ -94,7 +97,10 @@ function routingCovering(
 ): ClusterRoutings['made'] {
   const { published, now, makeRouting } = input;
   const { name } = input.request;
-  const { wanted, stable, candidate, recipe } = published;
+  const {
+    views: { wanted, stable, candidate },
+    recipe,
+  } = published;
   const { labels } = wanted;
 
   const extraViews: LoadedView[] = [];
@@ -143,7 +149,12 @@ function addressLimitsOf(input: RenderInput): Pick<RoutingOptions, 'callsService
  * store had lost the routing, which has now been made again.
  */
 function newestPin(
-  { published: { channel, wanted, candidate } }: RenderInput,
+  {
+    published: {
+      channel,
+      views: { wanted, candidate },
+    },
+  }: RenderInput,
   { id, routing }: MadeRouting,
   known: ClusterRouting | undefined,
 ): ClusterRouting {
@@ -176,7 +187,10 @@ function mayStillCall(
   pin: ClusterRouting,
   newest: string,
 ): boolean {
-  const { before, pins } = published;
+  const {
+    documents: { before },
+    pins,
+  } = published;
   const wasNeverWritten = pin.routing === connectionOf(request.name, before).record.unwritten;
   if (wasNeverWritten) return false;
 

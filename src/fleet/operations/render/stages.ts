@@ -75,7 +75,15 @@ export function waitingText(waitsFor: readonly string[]): string {
 
 /** Whether the function has the `needed` facts of a routing, as far as this command can tell. */
 function isProvided(
-  { request, published: { before, wanted }, given: { facts }, observed: { snapshot } }: RenderInput,
+  {
+    request,
+    published: {
+      documents: { before },
+      views: { wanted },
+    },
+    given: { facts },
+    observed: { snapshot },
+  }: RenderInput,
   routing: string,
   needed: FactsScope,
 ): boolean {
@@ -100,7 +108,7 @@ function arePresentWebhooksSafer({ lastRendered: last }: Preconditions, needed: 
 }
 
 function factsText({ project, published }: RenderInput, { facts }: Connection, { keys }: AcceptedCredentials): string {
-  if (facts === 'live' && published.last?.facts?.source === 'live')
+  if (facts === 'live' && published.documents.last?.facts?.source === 'live')
     return `the rights in ${FACTS} to be applied, because the function lacks facts`;
   return canDeploySender(project, keys !== undefined)
     ? `its sender, which ${FACTS} deploys, because the function lacks facts`

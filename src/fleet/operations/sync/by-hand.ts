@@ -81,7 +81,7 @@ async function connect(
   const mode = modeOf(fleet.project, settings, { kind: 'by-hand', withoutCluster });
   const delivery = byHand(withoutCluster);
   const plan = await planCluster(fleet, delivery, { name, settings, ...mode, ...options, isNewContext }, channel);
-  printWarnings(fleet, await guardNewView(name, formerView, plan.published.wanted));
+  printWarnings(fleet, await guardNewView(name, formerView, plan.published.views.wanted));
 
   const connected = await deliverPlan(fleet, delivery, plan, channel);
   // If another command has taken the lease meanwhile, these webhooks may be out of date already.

@@ -86,7 +86,10 @@ function findUnsyncedChange(plan: Plan, before: Cluster): string | undefined {
 
 /** Lists the native bindings of suspended policies that the cluster lacks. `suspend --policy` advises to delete them. */
 function listSuspendedBindings({ input, present }: PlanBasis, { nativeCopies }: ClusterTarget): readonly string[] {
-  const { before, wanted } = input.published;
+  const {
+    documents: { before },
+    views: { wanted },
+  } = input.published;
   const suspensions = (before?.suspensions ?? []).filter((suspension) => isInEffect(suspension, input.now));
   const absent = nativeCopies.objects.filter((object) => !present.objects?.has(objectReferenceText(object)));
 
