@@ -100,31 +100,14 @@ export function trialRunner(compiled: CompiledPolicies): RunTrial {
     const mutation = canMutateOtherwise ? await run('mutate', request) : { outcome: undefined, skipped: [] };
     const validation = await run('validate', { ...request, name, object });
 
-    const decisions = [mutation, validation].flatMap(({ outcome }) => outcome?.decisions ?? []);
-    const hasManifest = namespace !== undefined && !namespace.isAbsent;
     return {
-      decisions: hasManifest
-        ? decisions.filter((decision) => !isHarmlessAnnotation(decision, usual, compiled))
-        : decisions,
+      decisions: [mutation, validation].flatMap(({ outcome }) => outcome?.decisions ?? []),
       skipped: [...mutation.skipped, ...validation.skipped],
       patching: (mutation.outcome?.changes ?? [])
         .filter(({ before, after }) => stringifyJson(before) !== stringifyJson(after))
         .map(({ policy }) => policy),
     };
   };
-}
-
-/**
- * Whether a decision is the error of an audit annotation that has a value in the usual evaluation. A further label can
- * change that value, but the value is no part of the verdict.
- */
-function isHarmlessAnnotation(decision: Decision, usual: Admission, { validating }: CompiledPolicies): boolean {
-  const { auditAnnotations = [] } = validating.find(({ name }) => name === decision.policy) ?? {};
-  return auditAnnotations.some(({ valueExpression: { source } }) => {
-    const isItsError = ({ policy, message }: Decision): boolean =>
-      policy === decision.policy && message.startsWith(`expression '${source}'`);
-    return isItsError(decision) && !usual.outcome.decisions.some(isItsError);
-  });
 }
 
 /** Loads the policies with selectors that test only the known `labels`, and without validations outside the scope. */

@@ -15,9 +15,9 @@ const OWN = {
 const LABELS = 'namespaceObject.metadata.labels';
 const variables = [{ name: 'labels', expression: 'namespaceObject.metadata.?labels.orValue({})' }];
 
-async function resultOf(expression, flags, more = {}) {
+async function resultOf(expression, flags) {
   const file = join(temporaryFolder('known-part'), 'policy.yaml');
-  await writeFile(file, yaml(policy('p', expression, { spec: { variables, ...more } })));
+  await writeFile(file, yaml(policy('p', expression, { spec: { variables } })));
   const stdin = yaml([OWN, object('ConfigMap', 'a', 'shop')]);
   const { out } = await runPostern(['check', '-', '-f', file, '-o', 'json', ...flags], { stdin });
   return JSON.parse(out).at(-1).result;
@@ -46,12 +46,4 @@ it.each([
     result,
     result,
   ]);
-});
-
-it.each([
-  [`${LABELS}.?env.orValue('none')`, 'true', 'allowed'],
-  [`${LABELS}.?env.orValue('none')`, 'false', 'denied'],
-  [`string(${LABELS}.env)`, 'true', 'not checked'],
-])('with the audit annotation %s, the validation %s gives %s', async (valueExpression, expression, result) => {
-  expect(await resultOf(expression, [], { auditAnnotations: [{ key: 'env', valueExpression }] })).toBe(result);
 });
