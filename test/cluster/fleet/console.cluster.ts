@@ -76,6 +76,31 @@ it.skipIf(!browserPath)('says what is true, and a button does only what its prev
   await finish('Update the clusters');
   await click('Fleet');
   await see('enforcing revision 3');
+  await see('still have what stable has rolled back');
+  expect(await page.getByRole('button', { name: 'Sync…' }).count()).toBe(0);
+
+  // A button that moves the channel also updates the cluster, and publishes no draft.
+  await run('postern add probes --deny');
+  await click('Channels');
+  await click('Roll back to 2');
+  await finish('Roll back');
+  await click('Fleet');
+  await see('enforcing revision 4');
+
+  // A pending cluster is shown with what it enforces, and its step publishes nothing.
+  await run('postern add service-types --deny && postern publish --allow-any-loss');
+  await click('Reload');
+  await page.getByRole('button', { name: 'Update the clusters…' }).first().waitFor();
+  await click('Policies');
+  await see('is not enforced yet', page.getByRole('row').filter({ hasText: 'service-types' }));
+  await click('Fleet');
+  await run('kubectl config rename-context prod away');
+  await click('Reload');
+  await see('This machine cannot reach it');
+  await run('kubectl config rename-context away prod');
+  await click('Update the clusters…');
+  await finish('Update the clusters');
+  await see('enforcing revision 5');
 
   await run('postern suspend prod');
   await click('Channels');

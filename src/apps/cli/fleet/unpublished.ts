@@ -12,6 +12,7 @@ import {
   publishCommand,
   unlessLost,
 } from '#fleet/operations';
+import { rolledBackIn } from '#fleet/operations/publish/rolled-back.ts';
 import { type Channel, decodeBundle, encodeBundle, StoreError } from '#runtime/bundle';
 import { asPublished } from './build-bundle.ts';
 
@@ -42,11 +43,8 @@ export async function findUnpublished(
   }
 }
 
-async function compareWithChannel(
-  { project, archive }: Fleet,
-  channel: Channel,
-  io: Io,
-): Promise<UnpublishedFiles | undefined> {
+async function compareWithChannel(fleet: Fleet, channel: Channel, io: Io): Promise<UnpublishedFiles | undefined> {
+  const { project, archive } = fleet;
   const files = await readManifests(project.policies, { ...io, err: () => undefined, progress: () => undefined });
   const { compiled, diagnostics, objects, source } = await compileSources(files);
   if (!compiled) throw new InputError(describeErrors(diagnostics, project.folder));
@@ -59,6 +57,14 @@ async function compareWithChannel(
   const published = await unlessLost(archive.policies(channel.digest));
   const changes = published ? formatChangesByPolicy(changesBetween(published, wanted), published, wanted) : [];
   if (changes.length === 0) return undefined;
+
+  // A sync stops for such files, so it is not the next step.
+  archive.addPolicies(digest, wanted);
+  const undone = await rolledBackIn(fleet, project.channel, channel, { digest }, [], false);
+  if (undone.length > 0) {
+    const problem = `the policy files still have what ${project.channel} has rolled back, in ${someOf(undone, 'objects')}`;
+    return { summary: `${problem}: revert or correct that in the files`, changes };
+  }
 
   const preview = publishCommand(project, '--dry-run');
   const summary = `the policy files differ from revision ${channel.revision} of ${project.channel}; ${preview} shows the plan`;
