@@ -15,7 +15,7 @@ These policies come with postern. \`postern add <policy>\` copies one into your 
 
 Each policy has its category, severity and [controls of standards](../guides/standards.md) as annotations, for your own reports. The controls are model-labelled, and CIS numbers are those of the CIS Kubernetes Benchmark 1.12.
 
-postern runs each policy for every supported cluster. A cluster can also run one natively, from the version in the annotation \`postern/kubernetes\` on, unless it needs postern's look-ups or [verifies images](../guides/images.md): run \`kubectl apply -f policies/<policy>\`. In such a cluster, do not delete the last policy that has settings, or the API server stops noticing changes of ConfigMaps until it restarts (seen in 1.36).
+postern runs each policy for every supported cluster. A cluster can also run one natively, from the version in the annotation \`postern/kubernetes\` on, unless it needs postern's look-ups or [verifies images](../guides/images.md): run \`kubectl apply -f policies/<policy>\`. In such a cluster, do not delete the last policy that has settings. The API server of 1.36 would stop noticing changes of ConfigMaps until it restarts.
 `;
 
 export function policiesPage(policies: readonly ShippedPolicy[]): string {
