@@ -80,7 +80,9 @@ describe.skipIf(!OLD || !helm)(`after an upgrade from ${VERSION}`, () => {
       const textOf = (path) => fs.readFileSync(join(project, 'postern-clusters', path), 'utf8');
       const facts = paths.flatMap((path) => objectFacts(path, withoutDigests(textOf(path))));
       // The text of a prefilter may change. The tests of the prefilter judge what it means.
-      return new Map(facts.filter(([place]) => !place.endsWith('[postern/prefilter].expression')));
+      return new Map(
+        facts.filter(([place]) => !place.endsWith('[postern/prefilter].expression')).map(withScopeAsValue),
+      );
     };
     const before = await objectsAfterSync(OLD);
     await upgrade(project);
@@ -181,6 +183,12 @@ const CLUSTERS = {
 /** A digest changes with any field of what it stands for, and those fields are compared themselves. */
 function withoutDigests(text) {
   return text.replace(/(routing-|postern\/digest: )"?[\da-f]+"?/g, '$1x');
+}
+
+/** A rule is known by its whole text. Apart from that, a changed scope is one difference, and cannot hide a lost rule. */
+function withScopeAsValue([place, value]) {
+  const [field, scope] = /,"scope":"([^"]+)"/.exec(place) ?? [];
+  return field ? [place.replace(field, ''), `scope ${scope}`] : [place, value];
 }
 
 /** Each is `[name, files that it adds, commands]`. */

@@ -3,7 +3,10 @@ import { readFileSync } from 'node:fs';
 import { VERSION } from './release.ts';
 
 /** Each is `[differences, words of their entry]`. */
-const EXPLANATIONS = [[/^wrangler\.toml: .*(?:compatibility_flags|globs) = /, '`nodejs_compat`']];
+const EXPLANATIONS = [
+  [/\.rules\[.*\]: scope \* -> scope Namespaced$/, '`scope: Namespaced`'],
+  [/^wrangler\.toml: .*(?:compatibility_flags|globs) = /, '`nodejs_compat`'],
+];
 
 /** The notes of each release after the judging one. */
 const [NOTES] = readFileSync('CHANGELOG.md', 'utf8').split(`\n## ${VERSION} `);
