@@ -31,8 +31,10 @@ const CONFIGURATION_BYTES = 250_000;
 /** What the entries may take before they get their filters. */
 const UNFILTERED_BYTES = 220_000;
 
-/** What the filters leave free for each webhook, on average, for the condition of own-object-conditions.ts. */
-const SPARE_BYTES = 700;
+/** What the filters leave free for each webhook: enough for the longest condition of own-object-conditions.ts. */
+const SPARE_BYTES = 1_700;
+/** The most for an address and that room together. Beside a longer certificate, the filters come first. */
+const MOST_WITH_SPARE_BYTES = 4_000;
 /** For an address without its certificates and the name of its entry. */
 const URL_BYTES = 500;
 
@@ -225,6 +227,6 @@ function unfilteredBytes(entry: RoutingEntry, room: SharedRoom): number {
 /** Estimates the size of one webhook with its address. With many entries there is no room for `SPARE_BYTES`. */
 function webhookBytes({ name, webhook, carried = [] }: RoutingEntry, { entries, caBundleLength }: SharedRoom): number {
   const address = URL_BYTES + name.length + caBundleLength;
-  const spare = entries.length > MOST_CHECKED ? 0 : SPARE_BYTES;
+  const spare = entries.length > MOST_CHECKED ? 0 : Math.min(SPARE_BYTES, Math.max(0, MOST_WITH_SPARE_BYTES - address));
   return jsonBytes(JSON.stringify(webhook) + carried.join()) + address + spare;
 }

@@ -24,7 +24,7 @@ it.each([
   ['two entries of half that', [ofSize(53_000), ofSize(53_000)], {}, false],
   ['one that is installed twice', [ofSize(53_000, { carried: ['a'] })], {}, false],
   ['one with a long carried check', [ofSize(0, { carried: ['x'.repeat(53_000)] })], {}, false],
-  ['eight entries with a long certificate', times(8, () => entry()), { caBundleLength: 13_000 }, false],
+  ['eight entries with a long certificate', times(8, () => entry()), { caBundleLength: 14_000 }, false],
   ['nine with a long certificate', times(9, () => entry()), { caBundleLength: 12_000 }, false],
   ['nine with a shorter one', times(9, () => entry()), { caBundleLength: 11_000 }, true],
   ['the same with long names', times(9, () => entry({ name: 'x'.repeat(1_000) })), { caBundleLength: 11_000 }, false],

@@ -124,8 +124,9 @@ describe('the room for the condition', () => {
         return policy(`p${index}`, expression, on(...ROLES, inEnv(`env${index % 8}`)));
       });
       const planned = plan(manifests, { prefilter: true, caBundleLength });
+      const withoutOwnObjects = plan(manifests, { prefilter: true, caBundleLength, ownObjects: [] });
 
-      expect(withoutCondition(planned)).toEqual(withoutCondition(plan(manifests, { prefilter: true, ownObjects: [] })));
+      expect(withoutCondition(planned)).toEqual(withoutCondition(withoutOwnObjects));
       expect(planned.routing.entries.flatMap(webhooksOf).every(isSparing)).toBe(!isMissing);
       expect(planned.diagnostics.some(({ code }) => code === 'own-objects-not-skipped')).toBe(isMissing);
     },
