@@ -49,7 +49,10 @@ it('sync, status, doctor, the audit and a push of facts believe no incomplete di
   await project.run('rm -rf ~/.kube');
   front.setStarting(true);
   await project.run('postern facts push prod && postern sync');
-  expect(await project.run('postern status && postern doctor')).not.toMatch(/not serve|missing/);
+  // No sender runs here, which `doctor` reports as a failure.
+  const diagnosis = await project.run('postern status && postern doctor', 1);
+  expect(diagnosis).toContain('no sender renews');
+  expect(diagnosis).not.toMatch(/not serve|missing/);
   expect(await project.run('postern check --context prod', 2)).toContain('still starting');
 
   await soon(() => cluster.kubectl(['create', 'configmap', 'cart', '--dry-run=server']));
