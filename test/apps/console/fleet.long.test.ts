@@ -50,7 +50,7 @@ it.each([
 it('says what to do next, the most urgent first', () => {
   expect(nextSteps(fleet, undefined)).toEqual([
     expect.stringMatching(/^store-12 is failing: .*run `postern sync`$/),
-    expect.stringMatching(/^store-7 is pending: .*run `postern sync`$/),
+    expect.stringMatching(/^store-7 is pending: .*run `postern sync --no-publish`$/),
     expect.stringMatching(/^store-20 is not verified: /),
   ]);
 });
