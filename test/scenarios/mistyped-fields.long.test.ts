@@ -189,7 +189,8 @@ const DOCUMENTS = {
       spec: {
         ...EXCEPTION.spec,
         containers: ['init-*'],
-        namespaces: ['*-shop'],
+        // Alone, a `*` would mean all namespaces on purpose.
+        namespaces: ['*-shop', 'team-*'],
         objects: [{ kind: 'Job', name: 'run-*' }],
       },
     },

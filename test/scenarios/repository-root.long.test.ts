@@ -348,10 +348,10 @@ describe('lint and compile', () => {
 });
 
 it.each([
-  ['tester', 0, { allowed: true }],
-  ['other', 1, { allowed: false }],
-  ['', 3, { kind: 'undecided' }],
-])('check, test and the playground agree about access that is given to %j', async (user, code, answer) => {
+  ['tester', 0, 'allowed'],
+  ['other', 1, 'denied'],
+  ['', 3, 'undecided'],
+])('check, test and the playground agree about access that is given to %j', async (user, code, result) => {
   const policies = policy("authorizer.group('').resource('pods').check('delete').allowed()");
   const rbac =
     user &&
@@ -365,7 +365,7 @@ it.each([
   const test = {
     name: 'a',
     object: { apiVersion: 'v1', kind: 'Pod' },
-    expect: code === 3 ? { error: 'access' } : answer,
+    expect: code === 3 ? { error: 'access' } : { allowed: code === 0 },
   };
   expect(
     await run(['test', await repository({ 'a.yaml': cluster, 'tests.yaml': JSON.stringify([test]) })]),
@@ -379,7 +379,7 @@ it.each([
     groups: '',
     kubernetes: '1.36',
   } as const;
-  expect(await createPlayer().play(situation)).toMatchObject({ answer });
+  expect(await createPlayer().play(situation)).toMatchObject({ answer: { objects: [{ result: { result } }] } });
 });
 
 it.each(['test.yaml', 'tests.yml', 'Tests.yaml', 'more-cases.json'])(

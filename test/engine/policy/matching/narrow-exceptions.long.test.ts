@@ -310,14 +310,13 @@ it.each([
   [{ checks: ['host-network'], containers: ['app'] }, 'error', /`host-network` reads no list of containers/],
   [{ containers: ['*'] }, 'error', /matches every container/],
   [{ containers: ['App'] }, 'warning', /no container can be named `App`/],
-  [{ namespaces: ['*'] }, 'error', /matches every namespace.*remove `namespaces`/],
   [{ namespaces: ['*-*'] }, 'error', /matches almost every namespace/],
   [{ namespaces: ['team-.*'] }, 'warning', /the only wildcard is `\*`/],
   [{ namespaces: ['a*b*c*d*'] }, 'error', /at most three/],
-  [{ objects: [{ kind: 'Pod', name: '*' }] }, 'warning', /matches every Pod of the cluster/],
+  [{ namespaces: ['*'], objects: [{ kind: 'Pod', name: '*' }] }, 'warning', /matches every Pod of the cluster/],
   [{ objects: [{ kind: 'Pod', name: 'runner-.*' }] }, 'warning', /the only wildcard is `\*`/],
 ])('the compiler reports %j', (spec, severity, text) => {
-  const { diagnostics } = compilation([pods(), excepting(spec)]);
+  const { diagnostics } = compilation([pods(), excepting({ namespaces: ['shop'], ...spec })]);
   expect(diagnostics.map((one) => [one.severity, `${one.message}: ${one.help}`])).toEqual([
     [severity, expect.stringMatching(text)],
   ]);

@@ -123,7 +123,10 @@ describe('the compiler', () => {
     [{ policies: ['patch'] }, 'it is a MutatingAdmissionPolicy: move the name to `mutations`'],
     [{ mutations: ['check'] }, 'it is a ValidatingAdmissionPolicy: move the name to `policies`'],
     [{ mutations: ['patches'] }, 'not a MutatingAdmissionPolicy of these files; did you mean `patch`?'],
-    [{ mutations: ['patch'], objects: [{ kind: 'Service', name: 'a' }] }, 'its policies match no Service'],
+    [
+      { mutations: ['patch'], namespaces: ['shop'], objects: [{ kind: 'Service', name: 'a' }] },
+      'its policies match no Service',
+    ],
   ])('warns of %j', (spec, text) => {
     expect(findings(spec)).toEqual([expect.stringMatching(/^warning: /)]);
     expect(findings(spec)[0]).toContain(text);
