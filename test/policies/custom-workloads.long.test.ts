@@ -35,9 +35,10 @@ it('the policies for Pod templates take a kind, and no others', () => {
   expect(NAMES.filter((name) => ['replicas', 'drainable-budgets', 'required-labels'].includes(name))).toEqual([]);
 });
 
-it('their tests still pass, and lint has nothing to say', async () => {
+it('their tests still pass, and lint only names the two placeholder Attestors', async () => {
   const [tested, linted] = [await runPostern(['test', extended]), await runPostern(['lint', extended, '-o', 'json'])];
-  expect([tested.code, JSON.parse(linted.out).diagnostics]).toEqual([0, []]);
+  const messages = JSON.parse(linted.out).diagnostics.map(({ message }) => message);
+  expect([tested.code, messages]).toEqual([0, Array(2).fill(expect.stringContaining('is still for registry.invalid'))]);
 });
 
 it('each binding stays filtered, the closed webhooks stay the same, and all grow by less than 6 kB a kind', async () => {

@@ -197,6 +197,6 @@ describe('a change', () => {
     const cluster = await joinedCluster(tenant('shop'));
     const call = vi.fn();
     await (await cluster.startSender({ changes: () => ({ call }) }))();
-    expect([(await cluster.stored()).facts, call.mock.calls]).toEqual([3, []]);
+    expect([(await cluster.stored()).base, call.mock.calls]).toEqual([undefined, []]);
   });
 });
