@@ -124,16 +124,16 @@ it('the policies for add-ons are filtered on Deny, with their settings', () => {
   expect([obstacles, diagnostics]).toEqual([[], []]);
 });
 
-it.each([
-  [OPEN_WITH_SENDER, []],
-  [{}, ['rbac-cluster-control']],
-])('with the policies for add-ons beside all others and %j, the Deny bindings %j lose their room', (settings, lost) => {
-  const documents = SHIPPED_NAMES.flatMap(documentsOf).map(withSettings);
-  const denying = documents.filter(({ object }) => object.spec?.validationActions?.includes('Deny'));
+it.each([OPEN_WITH_SENDER, {}])(
+  'with the policies for add-ons beside all others and %j, no Deny binding loses its room',
+  (settings) => {
+    const documents = SHIPPED_NAMES.flatMap(documentsOf).map(withSettings);
+    const denying = documents.filter(({ object }) => object.spec?.validationActions?.includes('Deny'));
 
-  const unfiltered = denyingJudge(documents, settings)
-    .diagnostics.filter(({ code, message }) => code === 'not-filtered' && !NEEDS_FACTS.test(message))
-    .flatMap(({ message }) => message.split(': ').at(-1).split(', '));
+    const unfiltered = denyingJudge(documents, settings)
+      .diagnostics.filter(({ code, message }) => code === 'not-filtered' && !NEEDS_FACTS.test(message))
+      .flatMap(({ message }) => message.split(': ').at(-1).split(', '));
 
-  expect(denying.map(({ name }) => name).filter((name) => unfiltered.includes(name))).toEqual(lost);
-});
+    expect(denying.map(({ name }) => name).filter((name) => unfiltered.includes(name))).toEqual([]);
+  },
+);

@@ -29,6 +29,7 @@ async function newProject(source, settings, options = {}) {
     store: 's3://a',
     contexts: [],
     detected: { defaultBranch: 'main' },
+    nodeVersion: process.versions.node,
     ...options,
   });
   await appendFile(join(folder, 'postern.yaml'), settings);
