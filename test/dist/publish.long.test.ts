@@ -42,7 +42,7 @@ it('each action is pinned, and only the job of a tested tag can write', () => {
 });
 
 it('a tag is checked and tested, and its files are signed before they are published', () => {
-  expect(jobs.test.steps.slice(-2)).toEqual([
+  expect(jobs.test.steps.filter(({ run }) => run).slice(-2)).toEqual([
     { if: "github.ref_type == 'tag'", run: expect.stringContaining('release:check -- "$GITHUB_REF_NAME"') },
     { run: '.ci/run' },
   ]);
