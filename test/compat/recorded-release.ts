@@ -224,7 +224,8 @@ export async function testRelease(
       ];
       const [response, object] = effect(answer);
       // A probe's report may gain fields, and each field is a warning.
-      if (response.warnings[0]?.startsWith('postern probe: ')) response.warnings = { '<some>': response.warnings };
+      if (String(response.warnings[0]).startsWith('postern probe: '))
+        response.warnings = { '<some>': response.warnings };
       expect(effect(JSON.parse(got.body))).toEqual([kept(response), object]);
     }
 

@@ -13,8 +13,10 @@ export interface RequestCount {
   readonly countsViolations?: true;
 }
 
-/** The records of one request can have times that differ by this much, because it can call several webhooks at once. */
-const REVIEW_MS = 250;
+/** The stored records of one call can have times that differ by this much. */
+const REVIEW_MS = 100;
+/** The same for two webhooks that one request calls at once. With the prefilter, one denies and the other warns. */
+const TWO_WEBHOOKS_MS = 250;
 
 export function countRequests(violations: readonly Recorded[]): RequestCount {
   const counts = groupsOf(violations, requestKey).map(requestsForOneObject);
@@ -55,7 +57,8 @@ function requestsForOneObject(records: readonly Recorded[]): number | undefined 
   let running: typeof series = [];
   let count = 0;
   for (const next of series) {
-    running = running.filter((earlier) => endOf(earlier) + REVIEW_MS >= Date.parse(next.time));
+    const slackAfter = ({ action }: Recorded): number => (action === next.action ? REVIEW_MS : TWO_WEBHOOKS_MS);
+    running = running.filter((earlier) => endOf(earlier) + slackAfter(earlier) >= Date.parse(next.time));
     const withOtherChecks = running.filter(({ checks }) => !checks.some((check) => next.checks.includes(check)));
 
     const [other, third] = withOtherChecks;
@@ -68,10 +71,14 @@ function requestsForOneObject(records: readonly Recorded[]): number | undefined 
   return count;
 }
 
-/** Whether two webhooks have recorded the same requests: as many, and from and until almost the same time. */
+/**
+ * Whether two webhooks have recorded the same requests: as many, and from and until almost the same time. Records with
+ * one action may as well be of a client that has tried again at once, so they never count as such.
+ */
 function areOfSameRequests(first: Recorded, second: Recorded): boolean {
   const gaps = [Date.parse(first.time) - Date.parse(second.time), endOf(first) - endOf(second)];
-  return first.count === second.count && gaps.every((gap) => Math.abs(gap) <= REVIEW_MS);
+  const isAlike = first.count === second.count && gaps.every((gap) => Math.abs(gap) <= TWO_WEBHOOKS_MS);
+  return isAlike && first.action !== second.action;
 }
 
 /** The time of a record's last request, in milliseconds since the epoch. */

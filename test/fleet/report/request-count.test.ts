@@ -19,14 +19,21 @@ it.each([
   ['two checks, three times', [failing('a', 3, 1, 5), failing('b', 3, 1, 5)], { count: 3 }],
   [
     'two webhooks',
-    [failing('a', 1, 1), failing('b', 1, 1, undefined, { time: '2027-01-01T00:01:00.069Z' })],
+    [failing('a', 1, 1), failing('b', 1, 1, undefined, { action: 'Warn', time: '2027-01-01T00:01:00.200Z' })],
     { count: 1 },
+  ],
+  [
+    'two denials in quick succession',
+    [failing('a', 1, 1), failing('b', 1, 1, undefined, { time: '2027-01-01T00:01:00.069Z' })],
+    { count: 2, countsViolations: true },
   ],
   [
     'two webhooks, and then another request',
     [
       failing('a', 1, 1),
-      ...[60, 120].map((ms) => failing('b', 1, 1, undefined, { time: new Date(Date.parse(at(1)) + ms).toISOString() })),
+      ...[60, 120].map((ms) =>
+        failing('b', 1, 1, undefined, { action: 'Warn', time: new Date(Date.parse(at(1)) + ms).toISOString() }),
+      ),
     ],
     { count: 2 },
   ],
