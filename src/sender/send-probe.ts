@@ -17,14 +17,14 @@ import {
   type Fleet,
   foreignPolicies,
   type Installed,
-  isMutatingCopy,
   iso,
-  nativeObjectsIn,
+  mutatingCopiesIn,
   observe,
   probeCluster,
   readReport,
   seesFreshSidecars,
   tokenDigest,
+  validatingCopiesIn,
 } from '#fleet/operations/for-sender.ts';
 import { PROBE_FORMAT } from '#runtime/admission';
 import { type Cluster, DOCUMENT_FORMAT, probeKey } from '#runtime/bundle';
@@ -65,8 +65,9 @@ export async function sendProbe(
   // LimitRanges matter only if postern sees another webhook's sidecar before that has got their defaults.
   const limitRanges =
     seesFreshSidecars(neighbours, installed) && (await defaultingLimitRanges(client).catch(() => undefined));
-  const natives = await nativeObjectsIn(client, kubernetes);
-  const objects = [...installed.configurations.map(configurationAsJson), ...natives].map(reportedFields);
+  const objects = [...installed.configurations.map(configurationAsJson), ...(await validatingCopiesIn(client))];
+  // A report without this list says nothing about those copies, which is better than no report.
+  const mutatingCopies = await mutatingCopiesIn(client, kubernetes).catch(() => undefined);
 
   const probed = await probeCluster(client, 'installed', PROBE_FORMAT);
   const last = await lastReport(fleet, name, cluster);
@@ -83,8 +84,8 @@ export async function sendProbe(
       provider,
       probed,
       ...(await preflightOf(client, installed)),
-      objects: objects.filter((object) => !isMutatingCopy(object)),
-      mutatingCopies: objects.filter(isMutatingCopy),
+      objects: objects.map(reportedFields),
+      ...(mutatingCopies && { mutatingCopies: mutatingCopies.map(reportedFields) }),
       foreign: await foreignOf(client),
       neighbours,
       ...(limitRanges && { limitRanges }),

@@ -2,7 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { compile, UndecidedError } from '#apps/api/policies.ts';
+import { compile } from '#apps/api/policies.ts';
+import { UndecidedError } from '#apps/api/undecided-error.ts';
 import { publishLive } from '#apps/cli/serve/live-policies.ts';
 import { InputError } from '#engine/diagnostics';
 import { createApp, createDecider } from '#runtime/serve';

@@ -227,7 +227,8 @@ it('an outage admits what has an exception or was reverted, and status says when
         /^until the next sync, an outage refuses by the earlier rules of maps, instead of the present ones; admits the rest$/,
       ),
     },
-    fix: 'run `postern sync --no-publish`',
+    state: 'pending',
+    reason: expect.stringContaining('run `postern sync --no-publish`'),
   });
   await world.sync([policy('maps')]);
   expect([await inOutage(), (await status()).outage.outdated]).toEqual(['admitted refused admitted', undefined]);
@@ -244,7 +245,8 @@ it.each([false, true])(
     expect([await verdicts(), await inOutage()]).toEqual(['admitted denied denied', 'admitted refused admitted']);
     expect(await outdatedFilters(world.fleet(), promoted)).toEqual(['prod']);
     expect(await status()).toMatchObject({
-      fix: 'run `postern sync`',
+      state: 'pending',
+      reason: expect.stringContaining('run `postern sync --no-publish`'),
       outage: {
         summary:
           'an outage refuses violators of maps; admits the rest; until the next sync it also admits violators of odd',

@@ -37,8 +37,8 @@ export { foreignPolicies } from './objects/foreign-policies.ts';
 export {
   configurationAsJson,
   type Installed,
-  isMutatingCopy,
-  nativeObjectsIn,
+  mutatingCopiesIn,
+  validatingCopiesIn,
   WEBHOOK_RESOURCES,
 } from './objects/installed.ts';
 export { defaultingLimitRanges, seesFreshSidecars } from './objects/neighbours.ts';

@@ -84,7 +84,7 @@ export { formatChangesByPolicy } from './rollout/changes-by-policy.ts';
 export { bindingText } from './rollout/gains.ts';
 export { type HistoryEntry, readHistory, type UnreadableRevision } from './rollout/history.ts';
 export { noteReserve, readReserve } from './rollout/reserve.ts';
-export { describeSuspension, suspensionsIn } from './rollout/suspensions.ts';
+export { describeSuspension, suspensionLines, suspensionsIn } from './rollout/suspensions.ts';
 export { describeEndings } from './rollout/time-warnings.ts';
 export { otherOwnerWarning } from './state/owner.ts';
 export { connectCluster, endOldToken, rotateToken, rotateWithoutCluster } from './sync/by-hand.ts';

@@ -152,7 +152,8 @@ it('the policies of postern get a warning only for the params that a user must f
     'ingress-hosts',
     'pull-secrets',
   ]);
-  expect(err).toMatch(/\n0 errors, 6 warnings\n$/);
+  expect(err.match(/^policies\/image-\w+\/attestor\.yaml:.*empty-param/gm)).toHaveLength(2);
+  expect(err).toMatch(/\n0 errors, 8 warnings\n$/);
 });
 
 it('an annotation of GitHub Actions has the place, the code and the help', async () => {

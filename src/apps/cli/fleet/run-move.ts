@@ -11,6 +11,8 @@ import {
   listDirectClusters,
   type MovePlan,
   makeMove,
+  readClusters,
+  suspensionLines,
 } from '#fleet/operations';
 import { StoreError } from '#runtime/bundle';
 import type { Arguments, Flag } from '../arguments.ts';
@@ -78,6 +80,8 @@ export async function runMove(
   say(textRows(rowsOf({ clusters, moves: [plan] }, isDryRun, 'not updated'), io));
   for (const warning of listClusterWarnings(clusters, plan)) io.err(`warning: ${warning}\n`);
 
+  if (updatesClusters) await warnOfSuspensions(fleet, intent, io);
+
   // Say what remains.
   const updated = clusters.filter(({ failure, delivered }) => failure === undefined || delivered);
   const remaining = withoutUpdated(
@@ -101,6 +105,17 @@ function findDirectClusters(fleet: Fleet, { channel }: Intent): Promise<readonly
     if (!(error instanceof StoreError)) throw error;
     return [];
   });
+}
+
+/** A move ends no suspension of a policy, so whoever is on call must still do that. The move stands if the store fails. */
+async function warnOfSuspensions(fleet: Fleet, { channel }: Intent, io: Io): Promise<void> {
+  try {
+    const { clusters } = await readClusters(fleet.store);
+    const following = [...clusters].filter(([, cluster]) => cluster.channel === channel);
+    for (const line of suspensionLines(following, fleet.now())) io.err(`warning: ${line}. This does not end that\n`);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+  }
 }
 
 /** Lists the rows of the report. A cluster that was not read gets one only if it needs an update. */

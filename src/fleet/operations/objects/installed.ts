@@ -214,18 +214,27 @@ export function removableNatives(natives: readonly JsonObject[]): readonly Objec
  */
 export async function nativeObjectsIn(client: ClusterReader, kubernetes?: string): Promise<readonly JsonObject[]> {
   // A cluster can serve one phase alone, so each has its own call.
-  const listServed = (resources: readonly string[]): Promise<readonly JsonObject[]> =>
-    client.list({ resource: resources.join() }).catch((error: unknown) => {
-      if (hasCode(error, 'not-served')) return [];
-      throw error;
-    });
+  const found = await Promise.all([validatingCopiesIn(client), mutatingCopiesIn(client, kubernetes)]);
+  return found.flat();
+}
 
-  const mayHaveMutations = kubernetes === undefined || minorOf(kubernetes) >= MUTATING_COPIES_SINCE;
-  const found = await Promise.all([
-    listServed(NATIVE_RESOURCES),
-    mayHaveMutations ? listServed(MUTATING_RESOURCES) : [],
-  ]);
-  return found.flat().filter(isOwn);
+/** The validating part of `nativeObjectsIn`. */
+export function validatingCopiesIn(client: ClusterReader): Promise<readonly JsonObject[]> {
+  return listOwn(client, NATIVE_RESOURCES);
+}
+
+/** The mutating part of `nativeObjectsIn`. */
+export async function mutatingCopiesIn(client: ClusterReader, kubernetes?: string): Promise<readonly JsonObject[]> {
+  const isTooOld = kubernetes !== undefined && minorOf(kubernetes) < MUTATING_COPIES_SINCE;
+  return isTooOld ? [] : listOwn(client, MUTATING_RESOURCES);
+}
+
+async function listOwn(client: ClusterReader, resources: readonly string[]): Promise<readonly JsonObject[]> {
+  const found = await client.list({ resource: resources.join() }).catch((error: unknown) => {
+    if (hasCode(error, 'not-served')) return [];
+    throw error;
+  });
+  return found.filter(isOwn);
 }
 
 /**

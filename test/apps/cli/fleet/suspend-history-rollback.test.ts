@@ -159,7 +159,7 @@ describe('a rollback', () => {
     ['a promoted canary', [{}, CANARY, PROMOTE, {}, ROLLBACK], 1],
     ['a promotion from another channel', [{}, {}, { ...PROMOTE, ...LATE }, LATE, { ...ROLLBACK, ...LATE }], 1],
   ])('to %s has the commit of those policies', async (_, steps, restored) => {
-    const world = await createWorld();
+    const world = await createWorld({ prod: { channel: 'late' } });
     for (const [index, step] of steps.entries()) {
       const fleet = world.fleet({ origin: async () => ({ author: `author-${index}`, commit: `commit-${index}` }) });
       const { bundle } = await build([policy('rule', `object.metadata.name != '${index}'`)]);

@@ -318,7 +318,9 @@ describe('it says what it cannot reach:', () => {
     world.cluster('prod').objects.delete('ValidatingAdmissionPolicyBinding strict');
 
     const { clusters } = await fleetStatus(world.fleet(), true);
-    expect(clusters.find(({ name }) => name === 'prod').reason).toMatch(/sync`\. .* suspended policy denies again$/);
+    expect(clusters.find(({ name }) => name === 'prod').reason).toMatch(
+      /sync --no-publish`\. .* suspended policy denies again$/,
+    );
     expect((await world.sync(policies, { isDryRun: true })).warnings).toEqual([
       expect.stringMatching(/^the policy guard .* does not end that$/),
       expect.stringMatching(/^the policy strict .* does not end that, but .* native copy, which denies$/),
