@@ -1,7 +1,6 @@
 /** Format 8: a sender's report names the native policies of others, and the format that the function reads. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { probeCluster } from '#fleet/operations/observe/probe.ts';
 import { DOCUMENT_FORMAT } from '#runtime/bundle';
 import { senderReportIn } from '#runtime/report-schemas';
 import { sendProbe } from '#sender';
@@ -17,11 +16,10 @@ it('the frozen report opens whole', () => {
   });
 });
 
-it("only the sender's probe asks for the format, so that any other gets the answer of earlier releases", async () => {
+it("a sender's report has the format that the function reads", async () => {
   const world = await createWorld({ prod: { sender: true } });
   await world.sync([policy('maps')]);
 
   const { proof } = await sendProbe(world.fleet(), 'prod');
   expect(proof.probed.report.format).toBe(DOCUMENT_FORMAT);
-  expect((await probeCluster(world.cluster('prod').client, 'installed')).report).not.toHaveProperty('format');
 });

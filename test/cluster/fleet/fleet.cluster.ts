@@ -237,6 +237,8 @@ it.each(['live', 'snapshot'])('policies that need facts get them: %s', async (wa
   await soon(async () => expect(await create(3, 'jane')).toContain('at most 2 in apples'));
   expect(await create(2, 'jane')).toContain('created');
   expect(await create(3, 'admin')).toContain('created');
-  expect(await postern('doctor', way)).toMatchObject({ code: 0 });
+  // Nobody renews the snapshot that `connect` has uploaded.
+  const { code, out } = await postern('doctor', way);
+  expect([code, out.includes('no sender renews')]).toEqual(way === 'live' ? [0, false] : [1, true]);
   await kubectl('delete', 'validatingwebhookconfiguration,mutatingwebhookconfiguration', '--all');
 });

@@ -160,7 +160,9 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     const { sync } = await team.merge(undefined, { labels: ['allow-any-loss'] });
     expect(sync).toContain('so its folder stays');
     await team.workflow('schedule', 'master', { doctor: 'success' });
-    await team.dispatch((await manual('From the project', 'docs/operate/teardown.md'))[0]);
+    const [disconnect] = await manual('From the project', 'docs/operate/teardown.md');
+    expect(await team.dispatch(disconnect, { sync: 'failure' })).toContain('still had its webhooks');
+    await team.dispatch(`${disconnect.trim()} -f force=true`);
     expect(await world.github.git('ls-tree --name-only postern-manifests:postern-clusters')).toBe('prod');
     await team.expectHealthy();
   });

@@ -167,22 +167,20 @@ it('`connect --fail-open` gives such a cluster no other default', async () => {
   expect([plan.connection.failClosed, plan.connection.mutateFirst]).toEqual([false, undefined]);
 });
 
-it('after a publish from Warn to Deny, `doctor` says that an outage admits violators until the next `connect`', async () => {
+it('after a publish from Warn to Deny, `doctor` fails because an outage admits violators until the next `connect`', async () => {
   const world = await createWorld();
   // Without TLS, the checks of the function open no connection.
   world.project.url = 'http://127.0.0.1';
-  const warnings = async () =>
-    (await diagnose(world.fleet(), 'prod')).clusters[0].findings.filter(({ check }) => check === 'outage');
+  const failures = async () =>
+    (await diagnose(world.fleet(), 'prod')).clusters[0].findings.filter(({ result }) => result === 'failed');
   await world.publish([policy('p', undefined, { binding: { validationActions: ['Warn'] } })]);
   await world.connect('prod');
 
   await world.publish(RULES);
-  expect(await warnings()).toMatchObject([
-    { message: expect.stringMatching(/admits violators of p: .*postern connect prod/) },
-  ]);
+  expect(await failures()).toMatchObject([{ message: expect.stringMatching(/violators of p.*postern connect prod/) }]);
 
   await world.connect('prod');
-  expect([await warnings(), await inOutage(world)]).toEqual([[], ['refused', 'refused']]);
+  expect([await failures(), await inOutage(world)]).toEqual([[], ['refused', 'refused']]);
 });
 
 it('`connect --fail-open` writes its file in an outage, also during a rotation', async () => {
