@@ -126,7 +126,7 @@ async function sync({ context, policies }: Request, shell: Shell, io: Io): Promi
 
 /**
  * Writes `facts: snapshot` where the policies need facts and the project has no live ones. The function is deployed by
- * now, so the sync should not stop for want of a sender. It then says when refusals begin.
+ * now, so a missing sender should not stop the sync. It then says when refusals begin.
  */
 async function acceptSnapshots(project: Project, policies: readonly string[], io: Io): Promise<void> {
   if (project.sealingKey !== undefined || !(await needFacts(policies, io))) return;

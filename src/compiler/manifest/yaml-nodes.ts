@@ -142,7 +142,7 @@ class Builder {
   #readMapping(start: number, depth: number): YamlNode {
     const value: Record<string, Json> = {};
     const entries: Entry[] = [];
-    // The names that a merge key has set. To override one of them is no duplicate.
+    // The names that a merge key has set. Overriding one of them does not count as a duplicate.
     let merged: Set<string> | undefined;
 
     while (!this.#takeEnd()) {

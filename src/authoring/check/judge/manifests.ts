@@ -22,7 +22,7 @@ export interface ManifestInput {
 }
 
 export interface Manifests {
-  /** Makes the subject an update, if its previous state is known. `isOfCluster` says that it is no manifest. */
+  /** Makes the subject an update, if its previous state is known. `isOfCluster` says that it is not a manifest. */
   withPreviousState(subject: ObjectToJudge, isOfCluster: boolean): ObjectToJudge;
   /** Collects what these policies can read. Throws `InputError` if they cannot run. */
   surroundings(compiled: CompiledPolicies): Required<Pick<CheckSurroundings, 'objects' | 'clusterObjects'>>;

@@ -1,6 +1,6 @@
 /**
  * Warns of a deadlock in a cluster that fails closed. Without nodes, neither a local copy of the function nor the
- * sender runs. They need a ready node, and a node needs its network plugin, whose Pod can be refused for want of them.
+ * sender runs. They need a ready node, and a node needs its network plugin, whose Pod can be refused without them.
  */
 import { storedRules } from '#authoring/check';
 import { someOf } from '#authoring/output';

@@ -122,7 +122,7 @@ function expectedWebhooks(input: WebhooksInput, labels: Labels): ExpectedWebhook
     connection,
     input.routingId,
   );
-  // An older suffix is no edit.
+  // An older suffix does not count as an edit.
   const suffix = installed.suffixes.find(Boolean);
   const hasLate = installed.configurations.some(isLate);
   const configurations = clusterConfigurations(routing, { ...address, suffix }, undefined, hasLate);
