@@ -53,19 +53,6 @@ export function clusterGroups(
   });
 }
 
-/** Counts the findings that are denied, warned about or audited, by cluster and then by policy. */
-export function violationCounts(audits: Audits | undefined): ReadonlyMap<string, ReadonlyMap<string, number>> {
-  const counts = new Map<string, Map<string, number>>();
-  for (const { policy, result, clusters } of audits?.findings ?? []) {
-    if (result === 'excepted' || result === 'undecided') continue;
-    for (const cluster of clusters) {
-      const own = counts.get(cluster) ?? new Map<string, number>();
-      counts.set(cluster, own.set(policy, (own.get(policy) ?? 0) + 1));
-    }
-  }
-  return counts;
-}
-
 /** Whether the name, the channel, the state or a label like `env=prod` contains the text. */
 export function matchesSearch(row: MatrixRow, text: string): boolean {
   const { name, channel, labels = {} } = row;

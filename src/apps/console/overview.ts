@@ -1,8 +1,9 @@
 /** What the first page says above its table: whether the fleet is well, and what to do next. */
 import { plural } from '#engine/values';
 import type { MatrixRow } from '#fleet/operations';
+import { hasKnownFault } from '#fleet/operations/health/known-fault.ts';
 import { standingNotes } from '#fleet/report/standing-tables.ts';
-import { outageLines, reasonLines, shownState } from '#fleet/report/status-words.ts';
+import { outageLines, reasonLines } from '#fleet/report/status-words.ts';
 import { type Audits, byUrgency } from './matrix.ts';
 import type { CheckedFleet } from './replies.ts';
 
@@ -15,17 +16,13 @@ export interface Headline {
  * Sums up the fleet in one line. It is `good` only if `postern status` would exit with 0, a probe has shown that each
  * cluster enforces its revision, and the policy files are published.
  */
-export function headlineOf(fleet: CheckedFleet, audits?: Audits): Headline {
-  const { channels, clusters: all, healthy, unpublished } = fleet;
+export function headlineOf({ channels, clusters: all, healthy, unpublished }: CheckedFleet): Headline {
   const clusters = all.filter(({ removed }) => !removed);
   const share = ({ length }: readonly MatrixRow[]): string => `${length} of ${plural(clusters.length, 'cluster')}`;
-  const urgent = clusters.filter(needsAttention);
-  if (urgent.length > 0) {
-    const tone = urgent.every(({ state }) => state === 'pending') ? 'warn' : 'bad';
-    // The steps below the headline also name the clusters with a faulty audit, so the count has them too.
-    const unaudited = faultyAudits(audits).map(({ cluster }) => cluster);
-    const troubled = clusters.filter((row) => needsAttention(row) || unaudited.includes(row.name));
-    return { tone, text: `${share(troubled)} ${troubled.length === 1 ? 'needs' : 'need'} attention` };
+  const faulty = clusters.filter(hasKnownFault);
+  if (faulty.length > 0) {
+    const tone = faulty.every(({ state }) => state === 'pending') ? 'warn' : 'bad';
+    return { tone, text: `${share(faulty)} ${faulty.length === 1 ? 'needs' : 'need'} attention` };
   }
   if (Object.values(channels).some((channel) => 'problem' in channel))
     return { tone: 'bad', text: 'A channel cannot be read' };
@@ -38,10 +35,6 @@ export function headlineOf(fleet: CheckedFleet, audits?: Audits): Headline {
     return { tone: 'warn', text: `Each cluster enforces its revision, but the policy files ${fault}` };
   }
   return { tone: 'good', text: 'The fleet is well: each cluster enforces its revision' };
-}
-
-function needsAttention(row: MatrixRow): boolean {
-  return ['failing', 'suspended', 'pending'].includes(shownState(row)) || row.sender?.isSilent === true;
 }
 
 function faultyAudits(audits: Audits | undefined): Audits['clusters'] {

@@ -2,6 +2,7 @@
 import { minuteInUtc } from '#authoring/output/table.ts';
 import { groupsOf } from '#engine/values';
 import type { MatrixCell, MatrixRow } from '#fleet/operations';
+import { totalResults, violationsIn } from '#fleet/report';
 import type { Audits } from './matrix.ts';
 
 /** Something that is true of a policy in some clusters, such as that it has an exception. */
@@ -17,19 +18,22 @@ export interface FleetPolicySummary {
   /** The action of the most clusters comes first. */
   readonly actions: readonly { readonly action: MatrixCell['action']; readonly clusters: readonly string[] }[];
   readonly notes: readonly PolicyNote[];
-  /** How many stored workloads violate it. Absent if none of its clusters has an audit: 0 would say they are clean. */
-  readonly violators: number | undefined;
+  /**
+   * Its violations by stored objects in the whole fleet, as `postern report` counts them. Absent if none of its
+   * clusters has an audit: 0 would say they are clean.
+   */
+  readonly violations: number | undefined;
   /** The clusters whose audit has judged the policy as it is now. The others can have more violators, or fewer. */
   readonly audited: readonly string[];
   /** Whether the audit of one of those clusters lacks objects. */
   readonly isPartial: boolean;
-  /** How many stored workloads pass it only because of an exception. */
+  /** Its violations that an exception allows. */
   readonly excepted: number;
   /** Whether no validating policy has its name, so nothing can violate it. */
   readonly onlyMutates: boolean;
 }
 
-/** Summarizes each policy of the clusters. The one with the most violators comes first; then they go by name. */
+/** Summarizes each policy of the clusters. The one with the most violations comes first; then they go by name. */
 export function summarizePolicies(
   rows: readonly MatrixRow[],
   audits: Audits | undefined,
@@ -52,17 +56,28 @@ export function summarizePolicies(
     }));
 
     const onlyMutates = policyCells.every(({ isMutating }) => isMutating);
-    const violators = countWorkloads(policy, clusters, ['denied', 'warned', 'audited'], audits);
-    const excepted = countWorkloads(policy, clusters, ['excepted'], audits) ?? 0;
+    const results = totalResults(audits?.byPolicy.filter(({ name }) => name === policy) ?? []);
+    const hasAudit = audits?.clusters.some((audit) => audit.results && clusters.includes(audit.cluster));
+    const violations = hasAudit ? violationsIn(results) : undefined;
     const recent = (audits?.clusters ?? []).filter(
       ({ cluster, state }) =>
         ['current', 'partial'].includes(state) && policyCells.some((cell) => cell.cluster === cluster && !cell.pending),
     );
     const audited = recent.map(({ cluster }) => cluster);
     const isPartial = recent.some(({ state }) => state === 'partial');
-    return { policy, clusters, actions, notes, violators, audited, isPartial, excepted, onlyMutates };
+    return {
+      policy,
+      clusters,
+      actions,
+      notes,
+      violations,
+      audited,
+      isPartial,
+      excepted: results.excepted,
+      onlyMutates,
+    };
   });
-  return summaries.sort((a, b) => (b.violators ?? 0) - (a.violators ?? 0) || a.policy.localeCompare(b.policy, 'en'));
+  return summaries.sort((a, b) => (b.violations ?? 0) - (a.violations ?? 0) || a.policy.localeCompare(b.policy, 'en'));
 }
 
 /** The clusters of which no probe shows that they enforce their policies. */
@@ -95,19 +110,4 @@ function describeExceptions({ exceptions }: MatrixCell): readonly string[] {
   return exceptions.map(
     ({ name, owner, expires }) => `Exception ${name} (owner ${owner}, until ${minuteInUtc(expires)})`,
   );
-}
-
-/** A workload with the same name in several clusters counts once, as in the view Workloads. */
-function countWorkloads(
-  policy: string,
-  clusters: readonly string[],
-  results: readonly string[],
-  audits: Audits | undefined,
-): number | undefined {
-  if (!audits?.clusters.some((audit) => audit.results && clusters.includes(audit.cluster))) return undefined;
-
-  const findings = audits.findings
-    .filter((finding) => finding.policy === policy && results.includes(finding.result))
-    .filter((finding) => finding.clusters.some((cluster) => clusters.includes(cluster)));
-  return new Set(findings.map(({ kind, namespace, name }) => `${kind} ${namespace}/${name}`)).size;
 }

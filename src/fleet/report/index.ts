@@ -23,6 +23,8 @@ export {
   selected,
   standingOf,
   standingRows,
+  totalResults,
+  violationsIn,
 } from './standing.ts';
 export { standingSection } from './standing-page.ts';
 export {

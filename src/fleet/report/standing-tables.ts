@@ -4,7 +4,7 @@ import { someOf } from '#authoring/output/some-of.ts';
 import { age } from '#authoring/output/table.ts';
 import { groupsOf, plural } from '#engine/values';
 import { gapTexts, impactSentences, omittedAuditsTexts } from './impact.ts';
-import { type ResultCount, type Results, type Standing, violationsIn } from './standing.ts';
+import { type ResultCount, type Results, type Standing, totalResults, violationsIn } from './standing.ts';
 
 export interface Table {
   readonly head: readonly string[];
@@ -20,15 +20,14 @@ export function lacksAudits({ clusters }: Standing): boolean {
 
 /** The number of violations, and how many clusters have a complete, recent audit. Without that, 0 could look like a clean fleet. */
 export function standingHeadline({ clusters }: Standing): string {
-  const violations = clusters.reduce((sum, { results }) => sum + (results ? violationsIn(results) : 0), 0);
-  const undecided = clusters.reduce((sum, { results }) => sum + (results?.undecided ?? 0), 0);
+  const total = totalResults(clusters);
   const current = clusters.filter(({ state }) => state === 'current').length;
   if (clusters.every(({ results }) => !results))
     return 'violations by existing objects are not known: no cluster has an audit';
 
   const counts = [
-    `${plural(violations, 'violation')} by existing objects`,
-    ...(undecided > 0 ? [`${undecided} undecided`] : []),
+    `${plural(violationsIn(total), 'violation')} by existing objects`,
+    ...(total.undecided > 0 ? [`${total.undecided} undecided`] : []),
   ];
   return `${counts.join(', ')}; a complete, recent audit exists for ${current} of ${plural(clusters.length, 'cluster')}`;
 }

@@ -151,6 +151,14 @@ export function standingRows(all: readonly FilteredAudit[]): readonly StandingRo
   return [...rows].sort(([a], [b]) => order(a, b)).map(([, row]) => row);
 }
 
+/** Adds up the results of clusters or of policies. */
+export function totalResults(parts: readonly { readonly results?: Readonly<Results> }[]): Results {
+  const total = noResults();
+  for (const { results = noResults() } of parts)
+    for (const result of Object.keys(total) as (keyof Results)[]) total[result] += results[result];
+  return total;
+}
+
 /** The number of violations that count in the trend. */
 export function violationsIn({ denied, warned, audited }: Readonly<Results>): number {
   return denied + warned + audited;
@@ -165,12 +173,10 @@ function noChecks(): Map<string, Results> {
 }
 
 function summed(counts: readonly ResultCount[]): readonly ResultCount[] {
-  const sums = groupsOf(counts, ({ name }) => name).map((group) => {
-    const results = noResults();
-    for (const result of Object.keys(results) as (keyof Results)[])
-      for (const one of group) results[result] += one.results[result];
-    return { name: group[0].name, results };
-  });
+  const sums = groupsOf(counts, ({ name }) => name).map((group) => ({
+    name: group[0].name,
+    results: totalResults(group),
+  }));
   return sums.sort((a, b) => violationsIn(b.results) - violationsIn(a.results) || order(a.name, b.name));
 }
 

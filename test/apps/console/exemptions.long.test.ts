@@ -164,7 +164,7 @@ describe.skipIf(!browserPath)('in the browser', { timeout: 120_000 }, () => {
   it('a click on a policy shows it as one cluster runs it', async () => {
     const page = await open('Policies', 1400);
     const rowOf = (name) => page.getByRole('row').filter({ has: page.getByRole('rowheader', { name, exact: true }) });
-    await rowOf('latest-tag').getByText('1 violating workload, 1 excepted').waitFor();
+    await rowOf('latest-tag').getByText('1 violation, 1 excepted').waitFor();
     await rowOf('maps-0').getByRole('button', { name: '100 exemptions' }).waitFor();
     expect((await rowOf('maps-0').textContent()).match(/Exception /g)).toHaveLength(3);
     expect(await rowOf('team-label').textContent()).toContain('mutations are not audited');

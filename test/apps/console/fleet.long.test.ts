@@ -40,6 +40,7 @@ it.each([
   [{}, false, 'bad', 'The fleet needs attention'],
   [{ state: 'not verified' }, true, 'warn', '1 of 2 clusters could not be verified'],
   [{ state: 'not verified', sender: { isSilent: true } }, false, 'bad', '1 of 2 clusters needs attention'],
+  [{ state: 'not verified', copy: { uid: 'other' } }, false, 'bad', '1 of 2 clusters needs attention'],
   [{ state: 'failing', suspended: true }, false, 'bad', '1 of 2 clusters needs attention'],
   [{ state: 'pending' }, false, 'warn', '1 of 2 clusters needs attention'],
 ])('the headline for a cluster with %j', (changes, healthy, tone, text) => {
@@ -57,7 +58,7 @@ it('says what to do next, the most urgent first', () => {
 
 it('a policy has no count of violators where no cluster has an audit', async () => {
   const summaries = summarizePolicies(clusters, await api.audits());
-  expect(new Set(summaries.map(({ violators }) => violators))).toEqual(new Set([undefined]));
+  expect(new Set(summaries.map(({ violations }) => violations))).toEqual(new Set([undefined]));
 });
 
 const seen = {
@@ -168,7 +169,7 @@ it.skipIf(!browserPath)(
     const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
     await page.goto(`${server.url}console.html#${server.token}`);
     await page.getByText('audit missing').waitFor();
-    await page.getByRole('heading', { name: '6 of 100 clusters need attention' }).waitFor();
+    await page.getByRole('heading', { name: '4 of 100 clusters need attention' }).waitFor();
     expect(await page.locator('.total').allTextContents()).toEqual([
       '1 failing',
       '1 suspended',
@@ -192,7 +193,7 @@ it.skipIf(!browserPath)(
     await page.getByText('3 clusters may not enforce these policies: store-1 (failing), store-2 (suspended)').waitFor();
     const policies = await rowTexts(page.locator('.policies'));
     expect(policies).toHaveLength(52);
-    expect(policies[0]).toBe('bare-pods warns in all 100 clusters 1 violating workload');
+    expect(policies[0]).toBe('latest-tag denies in 30 clusters warns in 10 clusters 99 violations');
     expect(policies).toContainEqual(
       expect.stringMatching(/^anonymous-access denies in 90 clusters ?warns in 10 .* not enforced yet in store-3$/),
     );
@@ -200,9 +201,9 @@ it.skipIf(!browserPath)(
 
     await page.getByLabel('Filter clusters').fill('dev-10');
     await rowOf('latest-tag').getByText('dev-10').waitFor();
-    await rowOf('latest-tag').getByRole('button', { name: '1 violating workload' }).click();
-    await page.getByText('Only dev-10').waitFor();
+    await rowOf('latest-tag').getByRole('button', { name: '99 violations' }).click();
     await page.getByRole('button', { name: 'Explain' }).first().click();
+    await page.getByRole('dialog').getByLabel('Cluster').selectOption('dev-10');
     await page.getByRole('dialog').getByText('<b>draft for web in dev-10</b>').waitFor();
   },
 );

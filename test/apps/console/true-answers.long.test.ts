@@ -25,8 +25,8 @@ describe.skipIf(!browserPath)('the console', () => {
   });
   afterAll(() => browser?.close());
 
-  async function open(changes = {}) {
-    const run = async ([verb]) => ({ code: 0, out: JSON.stringify(verb === 'history' ? HISTORY : REPORT), err: '' });
+  async function open(changes = {}, report = () => REPORT) {
+    const run = async ([verb]) => ({ code: 0, out: JSON.stringify(verb === 'history' ? HISTORY : report()), err: '' });
     const api = { ...hundredClustersApi(2), ...changes };
     const server = await servePages(testIo(), 0, {
       ...api,
@@ -53,6 +53,19 @@ describe.skipIf(!browserPath)('the console', () => {
     expect(await totals.allTextContents()).toEqual(['2', '0']);
   });
 
+  it('shows a new violation after the next check, without a reload', async () => {
+    const report = vi.fn(() => summaryOf([]));
+    const { page, click } = await open({}, report);
+    await page.getByText('Probing clusters').waitFor({ state: 'hidden' });
+    await click('Violations');
+    await page.getByRole('heading', { name: 'Violations by day' }).waitFor();
+    expect(await titlesIn(page)).toEqual([]);
+
+    report.mockReturnValue(REPORT);
+    await page.clock.fastForward('01:00');
+    await expect.poll(() => titlesIn(page), { timeout: 30_000 }).toHaveLength(2);
+  });
+
   it('finds a policy, and keeps the view through a reload and Back', async () => {
     const { page, click } = await open();
     await click('Violations');
@@ -66,7 +79,12 @@ describe.skipIf(!browserPath)('the console', () => {
 
   it('does not take an audit of other policies for one that found nothing', async () => {
     const audits = await hundredClustersApi(2).audits();
-    const old = { ...audits, findings: [], clusters: audits.clusters.map((one) => ({ ...one, state: 'old' })) };
+    const old = {
+      ...audits,
+      findings: [],
+      byPolicy: [],
+      clusters: audits.clusters.map((one) => ({ ...one, state: 'old' })),
+    };
     const { page, click } = await open({ audits: async () => old });
     await click('Policies');
 

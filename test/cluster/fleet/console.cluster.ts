@@ -102,6 +102,15 @@ it.skipIf(!browserPath)('says what is true, and a button does only what its prev
   await finish('Update the clusters');
   await see('enforcing revision 5');
 
+  // So does the button that promotes.
+  await run('postern add latest-tag --deny && postern publish --channel next');
+  await click('Reload');
+  await click('Channels');
+  await click('Promote to stable');
+  await finish('Promote');
+  await click('Fleet');
+  await see('enforcing revision 6');
+
   await run('postern suspend prod');
   await click('Channels');
   await click('Rotate the tokens');

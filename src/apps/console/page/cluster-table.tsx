@@ -1,8 +1,9 @@
 /** The table of `postern status`, with each revision's commit and the violations of stored objects. */
 
-import { useMemo, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { plural } from '#engine/values';
 import type { MatrixRow } from '#fleet/operations';
+import { totalResults, violationsIn } from '#fleet/report';
 import {
   outageLines,
   outageText,
@@ -12,7 +13,7 @@ import {
   shownState,
   stateText,
 } from '#fleet/report/status-words.ts';
-import { type Audits, type ClusterGroup, clusterGroups, matchesSearch, violationCounts } from '../matrix.ts';
+import { type Audits, type ClusterGroup, clusterGroups, matchesSearch } from '../matrix.ts';
 import { formatTimeAgo } from './ages.ts';
 import { ClusterSearch, type ClustersProps, GroupName, STATE_TONES } from './cluster-state.tsx';
 import { useKeptState } from './kept-state.ts';
@@ -29,7 +30,6 @@ type Audit = Audits['clusters'][number];
 export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
   const [text, setText] = useKeptState('fleetClusters', '');
   const [expanded, setExpanded] = useState<readonly string[]>([]);
-  const counts = useMemo(() => violationCounts(audits), [audits]);
   const auditOf = ({ name }: MatrixRow): Audit | undefined => audits?.clusters.find(({ cluster }) => cluster === name);
   const shown = (row: MatrixRow): unknown => {
     const { channel, revision, kubernetes, sender } = row;
@@ -54,8 +54,8 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
             {groups.map(({ rows, key }) => {
               const [row] = rows;
               const names = rows.map(({ name }) => name);
-              const violations = sum(names.flatMap((name) => [...(counts.get(name)?.values() ?? [])]));
-              const undecided = sum(rows.map((one) => auditOf(one)?.results?.undecided ?? 0));
+              const total = totalResults(rows.flatMap((one) => auditOf(one) ?? []));
+              const undecided = total.undecided > 0 ? `, ${total.undecided} undecided` : '';
               return (
                 <tr key={row.name}>
                   <GroupName rows={rows} onExpand={() => setExpanded([...expanded, key])} />
@@ -70,7 +70,7 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
                   {audits ? (
                     <AuditCell
                       audit={auditOf(row)}
-                      text={`${plural(violations, 'violation')}${undecided > 0 ? `, ${undecided} undecided` : ''}`}
+                      text={`${plural(violationsIn(total), 'violation')}${undecided}`}
                       onClick={() => onWorkloads({ clusters: names })}
                     />
                   ) : (
@@ -99,10 +99,6 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
       )}
     </>
   );
-}
-
-function sum(counts: readonly number[]): number {
-  return counts.reduce((total, count) => total + count, 0);
 }
 
 /** For a group of clusters, the cell shows the sender whose report is the oldest. */

@@ -25,7 +25,7 @@ const UNKNOWN: Headline = { tone: 'none', text: 'The present state is not known.
 
 export function FleetPage({ status, isProbing, isOld, audits, onWorkloads, onCommand }: Props) {
   const { clusters, channels } = status;
-  const present = isProbing ? PROBING : headlineOf(status, audits);
+  const present = isProbing ? PROBING : headlineOf(status);
   const { tone, text } = isOld ? UNKNOWN : present;
   const steps = isProbing || isOld ? [] : nextSteps(status, audits);
   return (

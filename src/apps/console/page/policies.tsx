@@ -13,7 +13,7 @@ import { PolicyDialog } from './policy-dialog.tsx';
 import { PolicyRow } from './policy-row.tsx';
 import { ColumnHeads } from './table-head.tsx';
 
-const COLUMNS = ['Policy', 'What it does', 'Existing workloads', 'Notes'];
+const COLUMNS = ['Policy', 'What it does', 'Stored objects in all clusters', 'Notes'];
 
 /** The view Fleet names them all. */
 const MOST_NAMED_CLUSTERS = 5;
@@ -64,7 +64,7 @@ export function PoliciesPage({ clusters, audits, exemptions, onWorkloads, onExem
                 exemptions={countExemptions(summary)}
                 onOpen={() => setOpened(summary)}
                 onExemptions={() => onExemptions(summary.policy)}
-                onWorkloads={() => onWorkloads({ clusters: summary.clusters, policy: summary.policy })}
+                onWorkloads={() => onWorkloads({ policy: summary.policy })}
               />
             ))}
           </tbody>

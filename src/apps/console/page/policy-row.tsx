@@ -67,17 +67,17 @@ export function PolicyRow({ summary, fleetSize, exemptions, onOpen, onWorkloads,
 }
 
 function Violators({ summary, onClick }: { readonly summary: FleetPolicySummary; readonly onClick: () => void }) {
-  const { clusters, violators, audited, isPartial, excepted, onlyMutates } = summary;
+  const { clusters, violations, audited, isPartial, excepted, onlyMutates } = summary;
   if (onlyMutates) return <span class="hint">mutations are not audited</span>;
-  if (violators === undefined) return <span class="hint">not audited</span>;
-  if (violators + excepted === 0) {
+  if (violations === undefined) return <span class="hint">not audited</span>;
+  if (violations + excepted === 0) {
     if (audited.length === 0) return <span class="hint">not audited yet</span>;
     const share = audited.length < clusters.length ? ` in ${audited.length} of ${clusters.length} clusters` : '';
     return <span class="hint">{`no violator found${share}${isPartial ? ', by a partial audit' : ''}`}</span>;
   }
 
   const counts = [
-    ...(violators > 0 ? [plural(violators, 'violating workload')] : []),
+    ...(violations > 0 ? [plural(violations, 'violation')] : []),
     ...(excepted > 0 ? [`${excepted} excepted`] : []),
   ];
   return (

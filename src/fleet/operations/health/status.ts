@@ -31,6 +31,7 @@ import { lostChannelProblem } from '../state/lost-channel.ts';
 import { lastRouting, readState } from '../state/read-state.ts';
 import { without } from '../without.ts';
 import { type Health, healthOf } from './cluster-health.ts';
+import { hasKnownFault } from './known-fault.ts';
 import { missingParams } from './missing-params.ts';
 import { type RunningCluster, readFunctionStatus } from './running.ts';
 
@@ -121,7 +122,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   const hasNoFailure =
     channels.size > 0 &&
     [...channels.values()].every((channel) => !('problem' in channel)) &&
-    clusters.every(hasNoKnownFault);
+    !clusters.some(hasKnownFault);
   const isUndecided = hasNoFailure && clusters.some((status) => status.unanswered);
   const readable = [...channels].flatMap(([name, channel]) => ('problem' in channel ? [] : [[name, channel] as const]));
 
@@ -148,15 +149,6 @@ async function unconnectedStatus(fleet: Fleet, name: string, fix: string, probes
 
   const health: Health = lost ? failing(lost) : { state: 'pending', reason: `it is not connected yet: ${fix}` };
   return { name, channel: declaredIn(project, name)?.channel ?? project.channel, tokens: 0, ...health };
-}
-
-/**
- * Whether a cluster is enforcing, or just could not be verified. A silent sender is a fault, and so is another cluster
- * with the Secrets of an unverified one.
- */
-function hasNoKnownFault({ state, sender, copy }: ClusterStatus): boolean {
-  if (state === 'not verified') return !sender?.isSilent && !copy;
-  return state === 'enforcing';
 }
 
 type ChannelsOrProblems = ReadonlyMap<string, FleetStatus['channels'][string]>;
