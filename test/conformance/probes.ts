@@ -24,7 +24,7 @@ export function probeOf({ expr, vars, expect }: CelCase): Probe {
   return { condition, vars: goJson(Object.fromEntries(names.map((name) => [name, vars[name] ?? null]))) };
 }
 
-/** Conditions with the differences of versions before 1.36 that docs/reference/cel.md lists as not followed. */
+/** Conditions with the differences of versions before 1.36 that docs/maintainers/rare-cases.md lists as not followed. */
 export const NOT_FOLLOWED = /%[.\d]*e|http:..(\[a|a:1:2)|a valid label key/;
 
 /** postern's outcome for an administrator, in the form of `outcomesOn`. */

@@ -1,4 +1,4 @@
-/** No shipped policy reaches CEL's cost limit for a compliant object of three times the sizes in docs/reference/limits.md. */
+/** No shipped policy reaches CEL's cost limit for a compliant object of three times the sizes in docs/maintainers/rare-cases.md. */
 import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';

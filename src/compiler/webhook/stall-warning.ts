@@ -51,7 +51,7 @@ export function stallWarnings(
       severity: 'warning',
       code: 'slow-prefilter',
       message: `${wait} every ten minutes, while the API server compiles the prefilter; ${causes}`,
-      help: 'bind fewer policies, or for fewer resources: docs/guides/fail-modes.md#the-time-to-compile',
+      help: 'bind fewer policies, or for fewer resources: docs/reference/limits.md#the-prefilter',
     },
   ];
 }

@@ -21,7 +21,7 @@ import { create, GROWING, ownerReferences, pipeline, podOf, update } from './gro
 import { compile, judgeOf, policy, rule } from './judge.ts';
 
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));
-/** The sizes in docs/reference/limits.md are for these. */
+/** The sizes in docs/maintainers/rare-cases.md are for these. */
 const WITHOUT_ADD_ONS = NATIVE_POLICIES.filter((name) => !ADD_ON_POLICIES.includes(name));
 const allShipped = once(() => judgeOf(compile(withDomains(shippedDenying(WITHOUT_ADD_ONS, 200), 100))));
 

@@ -1,5 +1,5 @@
 /**
- * Checks the contract of shared downloads (`docs/reference/function.md`) on connections whose rates change over time.
+ * Checks the contract of shared downloads (`docs/maintainers/rare-cases.md`) on connections whose rates change over time.
  * It judges only by what the store sees. `POSTERN_TEST_SEED` draws other stories, and `POSTERN_TEST_STEPS` more of them.
  */
 import { expect, it } from 'vitest';
