@@ -4,8 +4,8 @@
  *
  * The choice depends only on the view and the cluster's settings, so every command makes the same one.
  */
-import { type CopyingCluster, whyNoMutatingCopy } from '#compiler/native';
-import { type CopiedMutation, listPredecessors } from '#compiler/webhook';
+import { type CopyingCluster, whyNoMutatingCopy, withInlineParams } from '#compiler/native';
+import { type CopiedMutation, canAnyTwoMeet, findSelectingByLabelOf, listPredecessors } from '#compiler/webhook';
 import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { createMutationTrials, type MutationTrials } from './mutation-trials.ts';
@@ -47,6 +47,13 @@ function tryCopy(
   trials: MutationTrials,
 ): CopiedMutation | string {
   if (trials.patchesTwice(policy)) return 'it patches its own result again, so a native copy would double its patch';
+
+  if (canAnyTwoMeet({ ...view, mutating: withInlineParams(policy, view.params) }))
+    return `${RANDOM_ORDER}, and one request could match the copies for two of its params`;
+
+  // k8s: a selector sees the labels from before all native patches, but a webhook gets the patched object.
+  const selecting = findSelectingByLabelOf(policy, view);
+  if (selecting) return `a native copy would write a label before ${selecting.name} selects objects by it`;
 
   const predecessors = listPredecessors(policy, view);
   const overtaken = predecessors.find(({ name }) => !copied.some((copy) => copy.policy.name === name));

@@ -11,7 +11,7 @@ import { withInlineParams } from './inline-params.ts';
 import { nativeManifestsOf } from './manifests.ts';
 import { outside, whyClusterCannotRun } from './native-copies.ts';
 import { type OwnRequests, withoutOwnRequests } from './own-requests.ts';
-import { mutationWithExceptions } from './with-exceptions.ts';
+import { exceptionsFromMutation, mutationWithExceptions } from './with-exceptions.ts';
 
 /** The first minor version whose API server gets copies. The beta API of earlier ones crashes on some JSON Patches. */
 export const MUTATING_COPIES_SINCE = 36;
@@ -40,6 +40,13 @@ export function whyNoMutatingCopy(
     return 'a native copy of a mutation needs all its params among the policy files';
   if (matchesMoreThanWebhooks(policy))
     return `a native copy would patch what no webhook gets, because its rules have a wildcard or the group ${POLICY_GROUP}`;
+
+  // In the function, an error in such a condition only means that the exception does not apply.
+  const conditional = exceptionsFromMutation(policy, view.activeExceptions).find(
+    ({ matchConditions }) => matchConditions?.length,
+  );
+  if (conditional)
+    return `a native copy would fail for each error in the conditions of the exception ${conditional.name}`;
   return undefined;
 }
 

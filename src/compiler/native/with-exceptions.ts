@@ -82,9 +82,7 @@ export function mutationWithExceptions(
   policy: CompiledMutatingPolicy,
   exceptions: readonly CompiledException[] = [],
 ): CompiledMutatingPolicy {
-  const ownExceptions = exceptionsInPhase(exceptions, 'mutate').filter(({ policies }) =>
-    policies.includes(policy.name),
-  );
+  const ownExceptions = exceptionsFromMutation(policy, exceptions);
   return { ...policy, matchConditions: [...policy.matchConditions, ...skippingConditions(ownExceptions)] };
 }
 
@@ -160,6 +158,14 @@ function withoutOtherChecks(policy: CompiledValidatingPolicy, validation: Valida
 
   const cut = `size(variables.${EXCEPTIONS_VARIABLE}) > 0 ? m.split(${literalText(OTHER_CHECKS)})[0] : m`;
   return { ...validation, messageExpression: sourceOnly(`[\n${messageExpression.source}\n].map(m, ${cut})[0]`) };
+}
+
+/** Picks the exceptions that keep this mutation away from some requests. */
+export function exceptionsFromMutation(
+  policy: CompiledMutatingPolicy,
+  exceptions: readonly CompiledException[] = [],
+): readonly CompiledException[] {
+  return exceptionsInPhase(exceptions, 'mutate').filter(({ policies }) => policies.includes(policy.name));
 }
 
 /** Builds the match conditions that are false for a request which one of the exceptions covers. */

@@ -36,7 +36,7 @@ export {
 } from './generate.ts';
 export { PREFILTER_SINCE } from './generation-warnings.ts';
 export { type MissedResource, missedByRules } from './missed-rules.ts';
-export { listPredecessors } from './order/dependencies.ts';
+export { canAnyTwoMeet, findSelectingByLabelOf, listPredecessors } from './order/dependencies.ts';
 export { footprintOf, pathsOverlap } from './order/footprint.ts';
 export { inversionsIn, lateNamespaceSelectorsIn } from './order/inversions.ts';
 export { inWebhookOrder } from './order/webhook-order.ts';

@@ -3,7 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { chooseCopiedMutations } from '#authoring/lint';
-import { compile, NATIVE, withParam } from '../../support/fixtures/manifests.ts';
+import { viewOf } from '#engine/policy';
+import { compile, exception, NATIVE, object, withParam } from '../../support/fixtures/manifests.ts';
 import { defaulting, lacks } from '../../support/fixtures/marked-mutations.ts';
 
 const CLUSTER = { kubernetes: '1.36', mutateFirst: true };
@@ -19,6 +20,8 @@ const rules = (apiGroups, resources) => ({
     matchConstraints: { resourceRules: [{ apiGroups, apiVersions: ['v1'], operations: ['CREATE'], resources }] },
   },
 });
+
+const inNamespaces = (name) => ({ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } } });
 
 describe('a mutation by itself', () => {
   it('gets a copy only if it is marked', () => {
@@ -48,6 +51,40 @@ describe('a mutation by itself', () => {
     expect(choose([defaulting('a', more)], cluster)).toEqual(onlyLeftOut(reason));
   });
 
+  it('gets none while an exception from it has a condition, whose error would refuse the request', () => {
+    const spec = { mutations: ['a'], namespaces: ['shop'], expires: '2099-01-01' };
+    const matchConditions = [{ name: 'operator', expression: "object.metadata.labels['role'] == 'operator'" }];
+    const chosenWith = (more) => {
+      const view = viewOf(compile([defaulting('a'), exception('operators', { ...spec, ...more })]), { now: 0 });
+      return chooseCopiedMutations(view, CLUSTER).leftOut;
+    };
+
+    expect(chosenWith({})).toEqual([]);
+    expect(chosenWith({ matchConditions })).toEqual([expect.stringMatching(/^a: .* of the exception operators$/)]);
+  });
+
+  it.each([
+    ['none if one Pod can match both', [{}, { objectSelector: { matchLabels: { pci: 'yes' } } }], []],
+    ['copies if they are for different namespaces', [inNamespaces('shop'), inNamespaces('blog')], ['a']],
+  ])('with two params, it gets %s', (_, matches, copied) => {
+    const [policy] = defaulting('a', { ...withParam({}), value: 'params.data.pool' });
+    const bound = matches.flatMap((matchResources, index) => [
+      object('ConfigMap', `pool-${index}`, 'kube-system', { data: { pool: `${index}` } }),
+      {
+        apiVersion: policy.apiVersion,
+        kind: 'MutatingAdmissionPolicyBinding',
+        metadata: { name: `a-${index}` },
+        spec: {
+          policyName: 'a',
+          matchResources,
+          paramRef: { name: `pool-${index}`, namespace: 'kube-system', parameterNotFoundAction: 'Deny' },
+        },
+      },
+    ]);
+
+    expect(choose([policy, ...bound]).copied).toEqual(copied);
+  });
+
   it('saves no call if its conditions stay true after its patch', () => {
     expect(choose([defaulting('a', { when: 'true' })])).toMatchObject({ copied: ['a'], saves: [false] });
   });
@@ -68,6 +105,19 @@ describe('beside another mutation', () => {
 
   it('it may run before a later one without a copy', () => {
     expect(choose([rival('a'), rival('b', { annotations: {} })])).toMatchObject({ copied: ['a'], leftOut: [] });
+  });
+
+  it.each([
+    ['tier', []],
+    ['team', ['m']],
+  ])('if it writes the label tier and the other selects by %s, the copies are %j', (key, copied) => {
+    const expression = "Object{metadata: Object.metadata{labels: {'tier': 'batch'}}}";
+    const mutations = [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }];
+    const writer = defaulting('m', { when: '!object.metadata.?labels.?tier.hasValue()', spec: { mutations } });
+    const objectSelector = { matchExpressions: [{ key, operator: 'DoesNotExist' }] };
+    const selecting = defaulting('z', { annotations: {}, binding: { matchResources: { objectSelector } } });
+
+    expect(choose([writer, selecting]).copied).toEqual(copied);
   });
 
   it('of two rival defaults only the first gets one', () => {

@@ -6,7 +6,7 @@
  * In doubt, the order matters. A needless dependency can cost a call, but a missed one can change the patched object.
  */
 import type { LabelSelectorRequirement, NamedRule } from '#engine/kubernetes';
-import type { CompiledException, CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
+import type { CompiledException, CompiledMutatingPolicy, CompiledPolicies, CompiledPolicy } from '#engine/policy';
 import { commonRule } from '#engine/webhook';
 import { boundIn, type PolicyWithBinding } from '../entries.ts';
 import { isSatisfiable } from '../label-sets.ts';
@@ -34,10 +34,33 @@ export function listPredecessors(
   policy: CompiledMutatingPolicy,
   view: CompiledPolicies,
 ): readonly CompiledMutatingPolicy[] {
-  const bound = boundIn(view, 'mutate', { excluded: [], failClosed: true });
+  const bound = boundMutations(view);
   const own = bound.filter((later) => later.policy.name === policy.name);
   const earlier = bound.filter((first) => own.some((later) => mustPrecede(first, later, view.activeExceptions ?? [])));
   return view.mutating.filter(({ name }) => earlier.some((first) => first.policy.name === name));
+}
+
+/** Finds another mutation of a view that selects objects by a label which `writer` can change. */
+export function findSelectingByLabelOf(
+  writer: CompiledMutatingPolicy,
+  view: CompiledPolicies,
+): CompiledPolicy | undefined {
+  const bound = boundMutations(view);
+  const own = bound.filter(({ policy }) => policy.name === writer.name);
+  const others = bound.filter(({ policy }) => policy.name !== writer.name);
+  return others.find((selecting) => own.some((writing) => selectsByLabelOf(selecting, writing)))?.policy;
+}
+
+/** Whether one request can match two different mutations of a view. */
+export function canAnyTwoMeet(view: CompiledPolicies): boolean {
+  const bound = boundMutations(view);
+  return bound.some((first) =>
+    bound.some((second) => first.policy.name < second.policy.name && canMeet(first, second)),
+  );
+}
+
+function boundMutations(view: CompiledPolicies): readonly PolicyWithBinding[] {
+  return boundIn(view, 'mutate', { excluded: [], failClosed: true });
 }
 
 /**
