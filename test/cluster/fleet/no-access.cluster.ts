@@ -100,7 +100,7 @@ it('join, canary, shadow, promote, rollbacks, rotate, renew, outage, suspend, le
   const stopFunction = await serve();
 
   // Join: a program writes one file for each cluster. The prefilter needs no proof, and failClosed waits for the sender's.
-  await shell.write('fleet/dev.json', JSON.stringify({ labels: { env: 'dev' } }));
+  await shell.write('fleet/dev.json', JSON.stringify({ labels: { env: 'dev' }, failClosed: false }));
   await shell.write('fleet/prod.yaml', 'failClosed: true\nprefilter: false\n');
   await setPolicies(MAPS);
   expect(await ci('sync')).toMatch(/dev +exported.*prod +the next sync waits for .*it fails open until a probe/s);

@@ -203,7 +203,7 @@ it('without its secret the function feeds the alarms for undecided reviews and e
 it('a bucket that refuses the function is in the log, in doctor, and feeds its alarm', async () => {
   account.roles.set('locked', [{ Effect: 'Allow', Action: 'secretsmanager:*' }]);
   await coldStart(account.as('locked'));
-  expect(await create('default')).toContain('created');
+  expect(await create('default')).toContain('failed calling webhook');
   await expect(runJob('doctor')).rejects.toThrow('403 AccessDenied');
   expect(lambda.logs.find(({ event }) => event === 'store-failure').message).toContain('AccessDenied');
   expect(alarmsFed()).toEqual(['StoreFailuresAlarm']);
@@ -225,6 +225,10 @@ it('the API server has each metric of the alerts, once a call and a match condit
       .filter(([, metric, name]) => !new RegExp(`^${metric}\\{.*name="${name}"`, 'm').test(metrics))
       .map(([, metric]) => metric);
   };
+  const failurePolicy = { op: 'replace', path: '/webhooks/0/failurePolicy' };
+  await patch({ ...failurePolicy, value: 'Ignore' });
+  await soon(async () => expect(await create('default')).toContain('created'));
+  await patch({ ...failurePolicy, value: 'Fail' });
   expect(await missing()).toEqual(['apiserver_admission_match_condition_evaluation_errors_total']);
   await patch({ op: 'add', value: [{ name: 'fails', expression: "object.absent == 'a'" }] });
   await soon(async () => expect(await create('other').then(missing)).toEqual([]));

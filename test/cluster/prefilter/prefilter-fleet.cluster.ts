@@ -78,7 +78,8 @@ describe.skipIf(!hasServers)('a prefilter', () => {
     await soon(async () => expect(await images()).toBe('app:2 app:2'));
     await kubectl(['delete', 'deployment/web', '--cascade=foreground']);
     expect(await images()).toBe('');
-    expect([await verdict('prod', pod(true)), await verdict('old', pod(true))]).toEqual(['refused', 'admitted']);
+    expect([await verdict('prod', pod(true)), await verdict('old', pod(true))]).toEqual(['refused', 'refused']);
+    expect([await verdict('prod', pod(false)), await verdict('old', pod(false))]).toEqual(['admitted', 'refused']);
     await run('postern status', 1);
   });
 
@@ -150,13 +151,13 @@ describe.skipIf(!hasServers)('a prefilter', () => {
     );
     const [{ diagnostics, outage }] = JSON.parse(await run('postern sync -o json 2> /dev/null')).clusters;
     expect(outage.refusesViolators.length).toBeGreaterThan(200);
-    expect(outage.refusesViolators.length + outage.skips.length).toBe(1000);
+    expect(outage.refusesViolators.length + outage.refusesAll.length).toBe(1000);
     expect(diagnostics).toMatchObject([
-      { message: expect.stringContaining(`no room left: ${outage.skips.join(', ')}`) },
+      { message: expect.stringContaining(`no room left: ${outage.refusesAll.join(', ')}`) },
     ]);
     await run('kubectl --context prod delete validatingwebhookconfiguration postern');
     await run('postern connect prod --context prod && kubectl --context prod apply -f prod-webhooks.yaml');
-    for (const name of [outage.refusesViolators[0], outage.skips[0]])
+    for (const name of [outage.refusesViolators[0], outage.refusesAll[0]])
       await soon(async () =>
         expect(await verdict('prod', object('ConfigMap', names(name.slice(1))[0]))).toBe('denied'),
       );
