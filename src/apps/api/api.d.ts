@@ -104,6 +104,7 @@ export interface Policies {
   /**
    * Decides one manifest: defaults, mutations, validations. Throws `UndecidedError` if the verdict depends on a
    * namespace, a param or another object that the sources lack. If only a patch or a warning does, `warnings` says so.
+   * It also says so if the manifest passes with the sources' objects of a list, which may be incomplete.
    *
    * @example
    * ```ts

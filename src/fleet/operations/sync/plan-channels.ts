@@ -26,6 +26,8 @@ export interface SyncRequest {
   readonly selector?: Selector | undefined;
   /** The names of the only clusters that change. It needs `keepsChannels`. */
   readonly only?: readonly string[];
+  /** Creates no native binding of a suspended policy. Nobody watches a scheduled sync. */
+  readonly keepsSuspensions?: boolean;
   readonly isDryRun?: boolean;
   /** The policies become a shadow: they are compared, and decide nothing. */
   readonly isShadow?: boolean;

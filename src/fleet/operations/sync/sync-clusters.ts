@@ -21,6 +21,7 @@ import type { ClusterRequest } from '../render/input.ts';
 import { waitingText } from '../render/stages.ts';
 import { newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { without } from '../without.ts';
+import { KEEPING_SUSPENSIONS } from './only-revision.ts';
 
 /**
  * A cluster in `sync -o json`. Fields may be added, but existing ones must keep their names
@@ -63,8 +64,9 @@ interface PlanFailure extends ClusterResult {
 const ROLES_FIX = `apply the output of ${rolesCommand('sync')} again, or for a dry run that of \`--roles plan\``;
 
 /** Returns the implementation of a sync's way of delivery. */
-export function chooseDelivery(delivery: SyncDelivery): Delivery<DeliveryResult> {
-  return delivery.kind === 'export' ? toFolder(delivery.folder) : TO_CLUSTER;
+export function chooseDelivery(delivery: SyncDelivery, keepsSuspensions = false): Delivery<DeliveryResult> {
+  if (delivery.kind === 'export') return toFolder(delivery.folder);
+  return keepsSuspensions ? KEEPING_SUSPENSIONS : TO_CLUSTER;
 }
 
 /**

@@ -105,7 +105,7 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
   );
   const foreseen = requests.map((cluster) => ({
     request: cluster,
-    delivery: chooseDelivery(delivery),
+    delivery: chooseDelivery(delivery, request.keepsSuspensions),
     channel: followedChannel(project, cluster, publication.channels),
   }));
   const publishes = !isDryRun && moves.some(({ isUnchanged }) => !isUnchanged);

@@ -5,9 +5,11 @@ import {
   fleetStatus,
   nativePolicies,
   readClusters,
+  refreshRequest,
   suspendCluster,
   suspendExports,
   suspendPolicy,
+  syncFleet,
   syncRoles,
 } from '#fleet/operations';
 import { nativeIn } from '#fleet/operations/objects/installed.ts';
@@ -140,6 +142,18 @@ describe('a bad copy', () => {
     prod.objects.delete(BINDING);
     await rollBack(world);
     expect(prod.objects.has(BINDING)).toBe(false);
+  });
+
+  it('stays stopped when a refresh finishes a rollback', async () => {
+    const { world, prod } = await synced(tier('good'), tier('bad'));
+    await suspendPolicy(world.fleet(), (await readClusters(world.store)).clusters, 'tier', 600_000);
+    prod.objects.delete(BINDING);
+    prod.isDown = true;
+    await rollBack(world);
+
+    prod.isDown = false;
+    await syncFleet(world.fleet(), await refreshRequest(world.fleet(), undefined));
+    expect([patchIn(prod), prod.objects.has(BINDING)]).toEqual([expect.stringContaining('good'), false]);
   });
 });
 
