@@ -219,7 +219,7 @@ function effectsOf(
   project: ProjectFiles,
 ): ProjectEffects {
   const resolved = (origin.conflicts ?? []).filter(({ name }) => DECIDING.includes(name));
-  const changesDenial = origin.files.get(DENY_OFF) !== shipped.files.get(DENY_OFF);
+  const changesDenial = withoutComments(origin.files.get(DENY_OFF)) !== withoutComments(shipped.files.get(DENY_OFF));
   if (resolved.length === 0 && !changesDenial && !merges.some(({ name }) => DECIDING.includes(name)))
     return { lines: [] };
 
@@ -234,6 +234,10 @@ function effectsOf(
     ),
   ];
   return { ...rest, lines: [...lines, ...caveats] };
+}
+
+function withoutComments(yaml = ''): string {
+  return yaml.replace(/^\s*#.*\n/gm, '');
 }
 
 /** The files that decide verdicts, and that an update can change. */

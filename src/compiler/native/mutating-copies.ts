@@ -34,7 +34,7 @@ export function whyNoMutatingCopy(
   const missing = whyClusterCannotRun(policy, view, kubernetes);
   if (missing !== undefined) return missing;
   if (policy.reinvocationPolicy !== 'IfNeeded')
-    return 'with a native copy it would run twice, so it needs `reinvocationPolicy: IfNeeded`';
+    return 'with a native copy it would run twice, so it must leave a patched object as it is, and needs `reinvocationPolicy: IfNeeded`';
   if (!mutateFirst) return 'without `mutateFirst`, a native copy would overtake the webhooks of others';
   if (withInlineParams(policy, view.params).some(({ paramKind }) => paramKind))
     return 'a native copy of a mutation needs all its params among the policy files';

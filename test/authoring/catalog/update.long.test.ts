@@ -8,6 +8,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { policyUpdates } from '#apps/cli/connect/policy-updates.ts';
 import { listPolicyChanges } from '#authoring/catalog/changes.ts';
+import { shippedOrigin, writeOrigin } from '#authoring/catalog/origin.ts';
 import { SHIPPED_NAMES } from '#authoring/catalog/shipped-names.ts';
 import { withTouchingEdits } from '#authoring/catalog/touching-edits.ts';
 import { compileSources, readManifests } from '#authoring/files';
@@ -531,4 +532,20 @@ describe("with a team's own layout of bindings", () => {
       expect(scopesOf(after)).toEqual(scopesOf(before));
     },
   );
+});
+
+it('a release that changes only a comment of the denying bindings warns of no binding', async () => {
+  await run(['add', 'latest-tag', '--deny', '--to', folder]);
+  const origin = await shippedOrigin('latest-tag', testIo());
+  const commented = `# An old remark.\n${shipped('latest-tag/deny.yaml.off')}`;
+  await writeOrigin(join(folder, 'latest-tag'), {
+    ...origin,
+    files: new Map([...origin.files, ['deny.yaml.off', commented]]),
+  });
+  write('latest-tag/binding.yaml', commented);
+
+  const { code, out } = await update();
+
+  expect([code, read('latest-tag/binding.yaml')]).toEqual([0, shipped('latest-tag/deny.yaml.off')]);
+  expect(out).not.toContain('may deny');
 });

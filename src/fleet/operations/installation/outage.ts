@@ -74,13 +74,17 @@ function summarizeOutage({ refusesViolators, refusesAll, skips, patches, outdate
     ...clause('admits the former workloads of', outdated?.endedExceptions, 'exceptions'),
   ];
 
-  const effects = [...refused, ...clause('keeps the patches of', patches), ...clause('skips', skippedEvenAfterSync)];
+  // The function would patch what another webhook adds, which a copy never sees.
+  const patched = clause('keeps the patches of', patches).map(
+    (text) => `${text}, but can refuse a Pod to which another webhook adds a sidecar`,
+  );
+  const effects = [...refused, ...patched, ...clause('skips', skippedEvenAfterSync)];
   const widening = widened ? [WIDENED[widened]] : [];
   if (effects.length === 0 && untilSync.length > 0)
     return [`until the next sync, an outage ${untilSync.join(', and ')}`, 'admits the rest', ...widening].join('; ');
 
-  const everything = skips.length > 0 || patches ? 'admits everything' : 'admits everything, as no binding denies yet';
-  const rest = refused.length + untilSync.length > 0 ? 'admits the rest' : everything;
+  const everything = skips.length > 0 ? 'admits everything' : 'admits everything, as no binding denies yet';
+  const rest = refused.length + patched.length + untilSync.length > 0 ? 'admits the rest' : everything;
   return [
     `an outage ${[...effects, rest].join('; ')}`,
     ...(untilSync.length > 0 ? [`until the next sync it also ${untilSync.join(', and ')}`] : []),

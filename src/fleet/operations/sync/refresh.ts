@@ -21,6 +21,7 @@ import { outageIn } from '../installation/outage.ts';
 import { type Installed, installedAmong, installedIn } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
+import { unrenewedFactsProblem } from './new-refusals.ts';
 import { findHandEdit } from './only-revision.ts';
 import type { SyncRequest } from './plan-channels.ts';
 
@@ -74,11 +75,30 @@ async function isDue(
   const pin = pinFor(channel, name, cluster, routing);
   if (!pin) return false;
 
+  const obstacle = delivery.kind === 'apply' ? await findUnrenewedPromotion(fleet, name, cluster, channel) : undefined;
+  if (obstacle !== undefined) {
+    fleet.notify(`${name} is not refreshed: ${obstacle}`);
+    return false;
+  }
+
   const served = { ...pin, routing };
   if (await hasExpiredException(fleet, name, cluster, served)) return true;
   if (!(await lacksMove(fleet, name, cluster, channel, served))) return false;
   // The move has left an edit alone, because it may be a step of an emergency.
   return delivery.kind === 'export' || (await findHandEdit(fleet, name, cluster, webhooks)) === undefined;
+}
+
+/** Says why `promote` has left a cluster alone, if its revision would close it on facts that nobody renews. */
+async function findUnrenewedPromotion(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  channel: Channel,
+): Promise<string | undefined> {
+  if (!isPromotion(channel.reason ?? '')) return undefined;
+
+  const settings = declaredIn(fleet.project, name) ?? {};
+  return unrenewedFactsProblem(fleet, { name, cluster, settings, present: channel, next: channel });
 }
 
 /**

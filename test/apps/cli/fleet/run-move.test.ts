@@ -65,6 +65,7 @@ describe('a promotion', () => {
     const { out, touched } = await run(world, PROMOTE);
 
     expect([out, touched]).toEqual([expect.stringMatching(/prod.*frozen would refuse compliant requests/), []]);
+    expect((await refreshRequest(world.fleet(), undefined)).only).toEqual([]);
   });
 
   it('says that the channel has moved before it asks any cluster', async () => {

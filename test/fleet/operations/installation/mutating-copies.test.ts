@@ -13,6 +13,7 @@ import {
   syncRoles,
 } from '#fleet/operations';
 import { nativeIn } from '#fleet/operations/objects/installed.ts';
+import { outageText } from '#fleet/report/status-words.ts';
 import { testIo } from '../../../support/fake-io.ts';
 import { compile, NATIVE, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
 import { defaulting } from '../../../support/fixtures/marked-mutations.ts';
@@ -94,9 +95,10 @@ it('status says that an outage keeps the patch, and notices a deleted binding', 
       patches: ['tier'],
       refusesAll: [],
       skips: [],
-      summary: expect.stringContaining('keeps the patches of tier'),
+      summary: expect.stringMatching(/keeps the patches of tier, but can refuse .* sidecar; admits the rest$/),
     },
   });
+  expect(outageText(await status())).toBe('refuses violators');
 
   prod.objects.delete(BINDING);
   expect(await status()).toMatchObject({ state: 'pending', reason: expect.stringContaining(BINDING) });
