@@ -42,15 +42,16 @@ export class Overtaken extends InputError {}
 /**
  * Takes the lease, runs `work`, and releases the lease, also after an error or a signal. `work` gets a fleet whose
  * writes throw `Overtaken` once the lease is lost. The command `rollback` takes the lease without waiting for its
- * holder. Commands come here through `publish/gate.ts`.
+ * holder. Commands come here through `publish/gate.ts`. `nextStep` is what the user does after an `Overtaken`.
  */
 export async function withLease<Result>(
   fleet: Fleet,
   command: string,
   work: (fleet: Fleet) => Promise<Result>,
+  nextStep = 'run it again',
 ): Promise<Result> {
   const { author: holder = 'somebody' } = await fleet.origin();
-  const lease = createLease(fleet, holder, command);
+  const lease = createLease(fleet, holder, command, nextStep);
   const stopListening = fleet.onSignal(lease.release);
   let stopRenewing = (): void => undefined;
 
@@ -81,7 +82,7 @@ interface LeaseHandle {
   release(): Promise<unknown>;
 }
 
-function createLease(fleet: Fleet, holder: string, command: string): LeaseHandle {
+function createLease(fleet: Fleet, holder: string, command: string, nextStep: string): LeaseHandle {
   const id = crypto.randomUUID();
   let since: string | undefined;
   let renewedAt = 0;
@@ -97,7 +98,7 @@ function createLease(fleet: Fleet, holder: string, command: string): LeaseHandle
 
   const content = (): Lease => ({ id, holder, command, since: since ?? '', expires: iso(fleet.now() + LEASE_MS) });
   const stopError = (why: string): Overtaken =>
-    new Overtaken(`this ${command} stopped, because ${why}; see \`postern status\`, then run it again`);
+    new Overtaken(`this ${command} stopped, because ${why}; see \`postern status\`, then ${nextStep}`);
   const readHeldNote = async (): Promise<StoredNote<Lease>> => {
     const note = await readLease(fleet);
     if (note.value?.id === id && !note.value.released) return note;

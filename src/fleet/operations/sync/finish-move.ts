@@ -71,12 +71,13 @@ export async function finishMove(
 
   // The objects in the policies' tests only serve as examples in warnings, and a move reads no policy file.
   const withoutFiles = without(fleet, 'testedObjects');
+  // Another command may have moved the channel since this one released the lease.
+  const deliverNewest = async (leased: Fleet): Promise<readonly ClusterResult[]> =>
+    deliver(leased, (await existingChannel(leased.store, intent.channel)).channel, reached, false);
+  // A second rollback would go back by another revision, so the advice must not be to run it again.
   const delivering = isDryRun
     ? deliver(withoutFiles, channel, reached, true)
-    : withLease(withoutFiles, `delivery of the ${intent.kind}`, async (leased) =>
-        // Another command may have moved the channel since this one released the lease.
-        deliver(leased, (await existingChannel(leased.store, intent.channel)).channel, reached, false),
-      );
+    : withLease(withoutFiles, `delivery of the ${intent.kind}`, deliverNewest, `run ${move.sync}`);
   const results = await delivering.catch((error: unknown) => reached.map(({ name }) => failureResult(name, error)));
   return { results, unread };
 }

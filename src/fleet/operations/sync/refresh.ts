@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import { deliveryTo, type SyncDelivery } from '#fleet/project';
-import { type Channel, type Cluster, type Pin, pinFor } from '#runtime/bundle';
+import { type Channel, type Cluster, isOlder, type Pin, pinFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { fetchBundle } from '../bundles/bundles.ts';
 import { existingChannel } from '../documents/channels.ts';
@@ -134,7 +134,7 @@ async function hasExpiredException(fleet: Fleet, name: string, cluster: Cluster,
   return isAnyExpired && areNativeCopiesDue(fleet, name, cluster, served);
 }
 
-/** Whether the channel's revision is a promotion or a rollback that needs other webhooks or native copies. */
+/** Whether the channel's revision is a promotion or a rollback that the cluster has not got in full. */
 async function lacksMove(
   fleet: Fleet,
   name: string,
@@ -143,6 +143,9 @@ async function lacksMove(
   served: Pin,
 ): Promise<boolean> {
   if (channel.restored === undefined && !isPromotion(channel.reason ?? '')) return false;
+
+  // No sync has run since. Even webhooks that cover the revision can have more than it needs.
+  if (isOlder(cluster.pinnedFor ?? {}, channel)) return true;
 
   const wanted = wantedView(channel, name, firstLabels(name, cluster));
   if (!isSameView(served, wanted)) return true;

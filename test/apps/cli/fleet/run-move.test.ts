@@ -10,6 +10,7 @@ import {
   suspendPolicy,
   syncFleet,
 } from '#fleet/operations';
+import { withLease } from '#fleet/operations/documents/lease.ts';
 import { StoreError } from '#runtime/bundle';
 import { exportedFleet } from '../../../fleet/operations/exported-fleet.ts';
 import { createWorld } from '../../../fleet/operations/world.ts';
@@ -249,6 +250,21 @@ describe('a rollback', () => {
   });
 });
 
+it('a rollback whose delivery is overtaken advises a sync, and not a second rollback', async () => {
+  const world = await createWorld({ prod: {} });
+  await world.sync([MAPS]);
+  await world.sync([MAPS, COPIED]);
+  const { client } = world.cluster('prod');
+  const overtaking = async (...args) => {
+    await withLease(world.fleet(), 'rollback', async () => undefined);
+    return client.get(...args);
+  };
+
+  const { out } = await run(world, ROLLBACK, { changes: { cluster: () => ({ ...client, get: overtaking }) } });
+
+  expect(out).toMatch(/took over; see `postern status`, then run `postern sync --no-publish`/);
+});
+
 describe('`sync --refresh`, the second step of the workflow,', () => {
   const selected = async (fleet, out) => (await refreshRequest(fleet, out)).only;
 
@@ -269,6 +285,17 @@ describe('`sync --refresh`, the second step of the workflow,', () => {
     expect(await selected(ci(), out)).toEqual(['prod']);
     await suspendExports(['prod'], out);
     expect(await selected(ci(), out)).toEqual([]);
+  });
+
+  it('finishes a rollback whose policy has left a closed webhook without a prefilter', async () => {
+    const world = await createWorld({ prod: { prefilter: false } });
+    await world.sync([MAPS]);
+    await world.sync([MAPS, SECRETS]);
+    await run(world, ROLLBACK, { updatesClusters: false });
+    expect(await selected(world.fleet())).toEqual(['prod']);
+
+    await syncFleet(world.fleet(), await refreshRequest(world.fleet(), undefined));
+    expect(await selected(world.fleet())).toEqual([]);
   });
 
   it('selects a cluster that a promotion could not reach, unless somebody has edited its webhooks', async () => {
