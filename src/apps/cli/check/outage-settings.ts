@@ -6,7 +6,7 @@ import { PREFILTER_SINCE } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION, minorOf } from '#engine/kubernetes';
 import { readCluster, readClusters } from '#fleet/operations/documents/clusters.ts';
-import { connectionOf, declarationOf } from '#fleet/operations/documents/connection.ts';
+import { canDeploySender, connectionOf, declarationOf } from '#fleet/operations/documents/connection.ts';
 import {
   CONNECT_DEFAULTS,
   findProject,
@@ -63,6 +63,8 @@ async function cannotClose(project: Project, name: string, io: Io): Promise<bool
   const settings = project.clusters[name] ?? {};
   const mayGetProof = settings.sender || settings.localCopy || settings.context || settings.failClosedWithoutProof;
   if (project.out === undefined || mayGetProof || !webhookSettingsOf(project, settings).failClosed) return false;
+  // A sync gives a cluster a sender by itself, once a policy reads facts.
+  if (canDeploySender(project, settings.credentials !== undefined)) return false;
   if ((await contextNames(io))?.has(name)) return false;
 
   try {

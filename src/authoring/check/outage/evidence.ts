@@ -1,6 +1,7 @@
 /** Judges an object in further ways, to learn why an outage refuses it. causes.ts words the result. */
 import { someOf } from '#authoring/output';
 import { controllerUser } from '#authoring/simulate';
+import { repairableFields } from '#compiler/compile';
 import { outageInPhase, type Routing } from '#compiler/webhook';
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { once, stringAt } from '#engine/values';
@@ -51,6 +52,16 @@ export function createEvidence(setup: Setup, denying: CompiledPolicies, routing:
   };
   const closed = once(() => ({ mutate: closedBindings('mutate'), validate: closedBindings('validate') }));
 
+  /** The names of the mutations whose patch can make an object pass a validation that fails closed. */
+  const repairing = once(() => {
+    const validations = compiled.validating.filter(({ bindings }) =>
+      bindings.some(({ name }) => closed().validate.includes(name)),
+    );
+    return compiled.mutating
+      .filter((mutation) => validations.some((validation) => repairableFields(mutation, validation).length > 0))
+      .map(({ name }) => name);
+  });
+
   return {
     async causeOf(phase, subject, dependent, usualRequests) {
       const findingsIn = (requests: readonly JudgedRequest[]): readonly ObjectFinding[] =>
@@ -80,7 +91,7 @@ export function createEvidence(setup: Setup, denying: CompiledPolicies, routing:
       // Without its patch, a Pod is refused by the mutation's own webhook, or possibly by a validation.
       const mutations = records
         .filter(({ policy }) => !excepted.some((exception) => exception.policy === policy))
-        .filter(({ binding = '' }) => closed().mutate.includes(binding) || closed().validate.length > 0)
+        .filter(({ policy, binding = '' }) => closed().mutate.includes(binding) || repairing().includes(policy))
         .map(({ policy }) => policy);
       if (mutations.length === 0) return undefined;
 

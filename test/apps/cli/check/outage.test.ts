@@ -1,4 +1,5 @@
 /** What `check` and `test` say about a prefilter: what an outage would refuse, and which patches it would lose. */
+import { generateKeyPairSync } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -13,6 +14,8 @@ const apiVersion = 'admissionregistration.k8s.io/v1';
 const HAS_TEAM = "'team' in object.metadata.?labels.orValue({})";
 const READS_FACTS = 'has(namespaceObject.metadata)';
 const FOR_SERVICES = { matchConstraints: { resourceRules: [rule('services')] } };
+
+const CLUSTER_KEY = generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' });
 
 const addsTeam = (needsPatch) => [
   {
@@ -300,7 +303,18 @@ it.each([
 );
 
 it.each([
+  ['reads its label', HAS_TEAM, 3],
+  ['reads something else', '!has(object.spec.hostNetwork)', 0],
+])('--outage doubts the patch of a mutation with Ignore only if it matters: a denial that %s', async (_, cel, exit) => {
+  const [mutation, binding] = addsTeam(`!(${HAS_TEAM})`);
+  const skipped = { ...mutation, spec: { ...mutation.spec, failurePolicy: 'Ignore' } };
+  const { code } = await checkCluster([skipped, binding, ...policy('denial', cel)], [pod('web', { team: 'a' })]);
+  expect(code).toBe(exit);
+});
+
+it.each([
   [{ out: 'out' }, {}, 0],
+  [{ out: 'out', image: 'postern:1' }, { credentials: [{ token: `sha256-${'a'.repeat(64)}`, key: CLUSTER_KEY }] }, 1],
   [{ out: 'out' }, { context: 'prod' }, 1],
   [{ out: 'out' }, { failClosedWithoutProof: true }, 1],
   [{}, {}, 1],
