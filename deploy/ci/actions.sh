@@ -67,7 +67,8 @@ run_action() {
       ;;
     rotate) with_options "$SYNC_OPTIONS" sync -o markdown --no-publish --rotate ${target:+--selector="$target"} ;;
     resign) with_options deployed keys resign ;;
-    disconnect) with_options force disconnect --without-cluster -- "${names[@]}" ;;
+    # Only a job that syncs directly has a kubeconfig with which to look for webhooks that are left.
+    disconnect) with_options force disconnect ${OUT:+"--without-cluster"} -- "${names[@]}" ;;
     finish) finish ;;
     *) fail 2 "There is no action \"$ACTION\". See docs/guides/ci.md#run-it-by-hand of postern." ;;
   esac

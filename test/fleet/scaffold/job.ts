@@ -24,10 +24,10 @@ export const WITH_ROLL_UPS = {
 const PROGRAMS = `node() { shift; (IFS='|'; echo "$*"); }; bash() { echo "$2"; }; sleep() { :; }; gh() { echo 0; }`;
 
 /** The cluster `prod` waits. `context` replaces parts of what GitHub's expressions read, such as `inputs`. */
-export function runJob(job, { programs = '', env = {}, step = jobs[job].steps.at(-1), ...context } = {}) {
+export function runJob(job, { programs = '', env = {}, project = {}, step = jobs[job].steps.at(-1), ...context } = {}) {
   const cwd = temporaryFolder('job');
   cpSync('deploy/ci', join(cwd, 'postern/ci'), { recursive: true });
-  writeFileSync(join(cwd, 'postern/ci/project.sh'), projectScript(VALUES));
+  writeFileSync(join(cwd, 'postern/ci/project.sh'), projectScript({ ...VALUES, ...project }));
   mkdirSync(join(cwd, 'out/prod'), { recursive: true });
   writeFileSync(join(cwd, 'out/prod/WAITING'), '');
 

@@ -235,3 +235,8 @@ it('in another CI system, the job needs only the variables of its inputs', () =>
     lines: ['restore', 'suspend|--|prod', 'push'],
   });
 });
+
+it('a job that syncs directly looks into the cluster before it disconnects it', () => {
+  const direct = { project: { out: undefined, branch: undefined } };
+  expect(run({ action: 'disconnect', target: 'a' }, '', direct).commands).toEqual(['disconnect|--|a']);
+});

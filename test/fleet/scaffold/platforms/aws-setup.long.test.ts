@@ -77,6 +77,18 @@ it('the roles and the check of the account follow the stage of serverless.yml', 
   expect(world.account.stacks['postern-github-one']).toMatchObject({ FunctionStack: 'postern-live' });
 });
 
+it('the stage is that of the provider, and can be the default of a variable', async () => {
+  const world = await start();
+  const settings = await world.read('production/serverless.yml');
+  const edited = settings
+    .replace(/^custom:$/m, '$&\n  stage: other')
+    .replace(/^ {2}name: aws$/m, (line) => `${line}\n  stage: \${opt:stage, 'live'}`);
+  await world.write('production/serverless.yml', edited);
+
+  expect(await world.setUp()).toMatchObject({ code: 0 });
+  expect(world.account.stacks['postern-github-one']).toMatchObject({ FunctionStack: 'postern-live' });
+});
+
 it('for a key in KMS, the roles get its ARN, and GitHub gets no private key', async () => {
   const world = await start();
   await world.run('echo signingKey: awskms:///alias/postern >> production/postern.yaml');
