@@ -193,7 +193,7 @@ it.skipIf(!browserPath)(
     await page.getByText('3 clusters may not enforce these policies: store-1 (failing), store-2 (suspended)').waitFor();
     const policies = await rowTexts(page.locator('.policies'));
     expect(policies).toHaveLength(52);
-    expect(policies[0]).toBe('latest-tag denies in 30 clusters warns in 10 clusters 99 violations');
+    expect(policies[0]).toBe('latest-tag denies in 30 clusters warns in 10 clusters 40 violations');
     expect(policies).toContainEqual(
       expect.stringMatching(/^anonymous-access denies in 90 clusters ?warns in 10 .* not enforced yet in store-3$/),
     );
@@ -201,7 +201,7 @@ it.skipIf(!browserPath)(
 
     await page.getByLabel('Filter clusters').fill('dev-10');
     await rowOf('latest-tag').getByText('dev-10').waitFor();
-    await rowOf('latest-tag').getByRole('button', { name: '99 violations' }).click();
+    await rowOf('latest-tag').getByRole('button', { name: '40 violations' }).click();
     await page.getByRole('button', { name: 'Explain' }).first().click();
     await page.getByRole('dialog').getByLabel('Cluster').selectOption('dev-10');
     await page.getByRole('dialog').getByText('<b>draft for web in dev-10</b>').waitFor();

@@ -25,13 +25,13 @@ const STATUS = {
     state: 'failing',
     revision: undefined,
     suspended: true,
-    reason: 'it admits everything since `postern suspend`: run `postern sync`',
+    reason: 'it admits everything since `postern suspend`: run `postern sync --no-publish`',
   },
   'store-3': {
     state: 'pending',
     revision: 41,
     commit: '9b1e07d'.padEnd(40, '0'),
-    reason: 'revision 42 needs new webhooks: run `postern sync`',
+    reason: 'revision 42 needs new webhooks: run `postern sync --no-publish`',
   },
   'store-4': {
     state: 'not verified',
@@ -47,7 +47,7 @@ const AUDITS = {
   'store-6': { state: 'partial', problem: 'its audit lacks objects' },
 };
 const WORKLOADS = [
-  ['shop', 'web', 'latest-tag', 'container app: image nginx has no version, write a tag other than latest', /./],
+  ['shop', 'web', 'latest-tag', 'container app: image nginx has no version, write a tag other than latest', /^(dev|prod)/],
   ['shop', 'cart', 'probes', 'container app: it has no readiness probe', /^prod/],
   ['billing', 'invoices', 'host-namespaces', 'hostNetwork is true, remove it', /^store-[1-9]$/],
   ['billing', 'export', 'bare-pods', 'it has no owner, so nothing replaces it', /^dev/],
