@@ -6,7 +6,7 @@ import { PREFILTER_SINCE } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION, minorOf } from '#engine/kubernetes';
 import { readCluster, readClusters } from '#fleet/operations/documents/clusters.ts';
-import { canDeploySender, connectionOf, declarationOf } from '#fleet/operations/documents/connection.ts';
+import { connectionOf, declarationOf } from '#fleet/operations/documents/connection.ts';
 import {
   CONNECT_DEFAULTS,
   findProject,
@@ -63,8 +63,6 @@ async function cannotClose(project: Project, name: string, io: Io): Promise<bool
   const settings = project.clusters[name] ?? {};
   const mayGetProof = settings.sender || settings.localCopy || settings.context || settings.failClosedWithoutProof;
   if (project.out === undefined || mayGetProof || !webhookSettingsOf(project, settings).failClosed) return false;
-  // A sync gives a cluster a sender by itself, once a policy reads facts.
-  if (canDeploySender(project, settings.credentials !== undefined)) return false;
   if ((await contextNames(io))?.has(name)) return false;
 
   try {
@@ -76,7 +74,7 @@ async function cannotClose(project: Project, name: string, io: Io): Promise<bool
   }
 
   io.err(
-    `${name} is judged as failing open, because no sync can close an export that has neither a sender nor a context. An outage there stores objects without their patches\n`,
+    `${name} is judged as failing open, because no sync can close an export that has neither a sender nor a context. An outage there stores objects without their patches. If a sync gives it a sender, because a policy reads cluster data, run this check again\n`,
   );
   return true;
 }

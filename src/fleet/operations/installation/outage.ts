@@ -76,7 +76,7 @@ function summarizeOutage({ refusesViolators, refusesAll, skips, patches, outdate
 
   // The function would patch what another webhook adds, which a copy never sees.
   const patched = clause('keeps the patches of', patches).map(
-    (text) => `${text}, but can refuse a Pod to which another webhook adds a sidecar`,
+    (text) => `${text}, except for a sidecar that another webhook adds`,
   );
   const effects = [...refused, ...patched, ...clause('skips', skippedEvenAfterSync)];
   const widening = widened ? [WIDENED[widened]] : [];

@@ -84,7 +84,7 @@ export function suspensionWarnings(
       if (![...validate, ...mutate].includes(suspension.policy)) return line;
 
       const effect = validate.includes(suspension.policy) ? 'denies' : 'patches';
-      return `${line}, but keeps or restores its native copy, which ${effect}`;
+      return `${line}, but unless it is a refresh, it keeps or restores its native copy, which ${effect}`;
     }),
   );
 }

@@ -1,5 +1,4 @@
 /** What `check` and `test` say about a prefilter: what an outage would refuse, and which patches it would lose. */
-import { generateKeyPairSync } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -14,8 +13,6 @@ const apiVersion = 'admissionregistration.k8s.io/v1';
 const HAS_TEAM = "'team' in object.metadata.?labels.orValue({})";
 const READS_FACTS = 'has(namespaceObject.metadata)';
 const FOR_SERVICES = { matchConstraints: { resourceRules: [rule('services')] } };
-
-const CLUSTER_KEY = generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' });
 
 const addsTeam = (needsPatch) => [
   {
@@ -314,7 +311,6 @@ it.each([
 
 it.each([
   [{ out: 'out' }, {}, 0],
-  [{ out: 'out', image: 'postern:1' }, { credentials: [{ token: `sha256-${'a'.repeat(64)}`, key: CLUSTER_KEY }] }, 1],
   [{ out: 'out' }, { context: 'prod' }, 1],
   [{ out: 'out' }, { failClosedWithoutProof: true }, 1],
   [{}, {}, 1],

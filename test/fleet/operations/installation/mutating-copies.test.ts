@@ -95,7 +95,7 @@ it('status says that an outage keeps the patch, and notices a deleted binding', 
       patches: ['tier'],
       refusesAll: [],
       skips: [],
-      summary: expect.stringMatching(/keeps the patches of tier, but can refuse .* sidecar; admits the rest$/),
+      summary: expect.stringMatching(/keeps the patches of tier, except for a sidecar .*; admits the rest$/),
     },
   });
   expect(outageText(await status())).toBe('refuses violators');
