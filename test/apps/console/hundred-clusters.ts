@@ -47,7 +47,13 @@ const AUDITS = {
   'store-6': { state: 'partial', problem: 'its audit lacks objects' },
 };
 const WORKLOADS = [
-  ['shop', 'web', 'latest-tag', 'container app: image nginx has no version, write a tag other than latest', /^(dev|prod)/],
+  [
+    'shop',
+    'web',
+    'latest-tag',
+    'container app: image nginx has no version, write a tag other than latest',
+    /^(dev|prod)/,
+  ],
   ['shop', 'cart', 'probes', 'container app: it has no readiness probe', /^prod/],
   ['billing', 'invoices', 'host-namespaces', 'hostNetwork is true, remove it', /^store-[1-9]$/],
   ['billing', 'export', 'bare-pods', 'it has no owner, so nothing replaces it', /^dev/],
