@@ -5,7 +5,7 @@ import { VERSION } from './release.ts';
 /** Each is `[differences, words of their entry]`. */
 const EXPLANATIONS = [
   [/\.rules\[.*\]: scope \* -> scope Namespaced$/, '`scope: Namespaced`'],
-  [/^policies\.yml: on\.workflow_dispatch\.inputs\.force\./, 'The new input `force`'],
+  [/^policies\.yml: on\.workflow_dispatch\.inputs\.force\./, 'the new input `force`'],
   [/^wrangler\.toml: .*(?:compatibility_flags|globs) = /, '`nodejs_compat`'],
 ];
 
