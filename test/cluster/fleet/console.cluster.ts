@@ -103,7 +103,7 @@ it.skipIf(!browserPath)('says what is true, and a button does only what its prev
   await see('enforcing revision 5');
 
   // So does the button that promotes.
-  await run('postern add latest-tag --deny && postern publish --channel next');
+  await run('postern add latest-tag --enforce && postern publish --channel next');
   await click('Reload');
   await click('Channels');
   await click('Promote to stable');
