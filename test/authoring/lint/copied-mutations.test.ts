@@ -107,17 +107,25 @@ describe('beside another mutation', () => {
     expect(choose([rival('a'), rival('b', { annotations: {} })])).toMatchObject({ copied: ['a'], leftOut: [] });
   });
 
-  it.each([
-    ['tier', []],
-    ['team', ['m']],
-  ])('if it writes the label tier and the other selects by %s, the copies are %j', (key, copied) => {
+  const without = (key) => ({
+    matchResources: { objectSelector: { matchExpressions: [{ key, operator: 'DoesNotExist' }] } },
+  });
+  const writingTier = (more) => {
     const expression = "Object{metadata: Object.metadata{labels: {'tier': 'batch'}}}";
     const mutations = [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }];
-    const writer = defaulting('m', { when: '!object.metadata.?labels.?tier.hasValue()', spec: { mutations } });
-    const objectSelector = { matchExpressions: [{ key, operator: 'DoesNotExist' }] };
-    const selecting = defaulting('z', { annotations: {}, binding: { matchResources: { objectSelector } } });
+    return defaulting('m', { when: '!object.metadata.?labels.?tier.hasValue()', spec: { mutations }, ...more });
+  };
 
-    expect(choose([writer, selecting]).copied).toEqual(copied);
+  it.each([
+    ['tier', ['a']],
+    ['team', ['a', 'm']],
+  ])('if it writes the label tier and another selects by %s, the copies are %j', (key, copied) => {
+    const selecting = defaulting('z', { annotations: {}, binding: without(key) });
+    expect(choose([defaulting('a'), writingTier(), selecting]).copied).toEqual(copied);
+  });
+
+  it('it may select by the label that it writes itself', () => {
+    expect(choose([writingTier({ binding: without('tier') })]).copied).toEqual(['m']);
   });
 
   it('of two rival defaults only the first gets one', () => {
