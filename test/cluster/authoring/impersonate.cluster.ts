@@ -1,6 +1,6 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, inject, it, onTestFinished } from 'vitest';
 import { impersonate } from '#authoring/simulate';
-import { borrowCluster } from '../harness/borrow.ts';
+import { startCluster } from '../harness/cluster.ts';
 
 const ACCOUNT = 'system:serviceaccount:ci:deployer';
 const USERS = [
@@ -21,7 +21,9 @@ const USERS = [
 ];
 
 it('a user has the groups that `kubectl --as` gives', async () => {
-  const cluster = await borrowCluster();
+  // A server of its own, and the users in this order: once the administrator has impersonated a node with groups, the
+  // API server no longer adds `system:nodes` for a node without them.
+  const cluster = await startCluster(inject('programs'));
   onTestFinished(() => cluster.stop());
   await cluster.kubectl([
     'create',
