@@ -26,7 +26,10 @@ async function* steps(command: string, fleet: 'equal' | 'different') {
 
   const stop = await serve(command, folder);
   try {
-    // The first sync writes the senders. The webhooks wait for their facts, and come with the second.
+    // The first sync writes the senders. The webhooks wait for their facts, and come with the second. The third makes
+    // them fail closed, once the senders' probes have shown that they reach the function.
+    await postern('sync');
+    await runSenders(folder);
     await postern('sync');
     await runSenders(folder);
     await postern('sync');
