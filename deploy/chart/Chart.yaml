@@ -1,5 +1,5 @@
 apiVersion: v2
 name: postern
 description: The postern admission server, for clusters whose API server cannot call a URL outside
-version: 0.17.0
+version: 0.18.0
 kubeVersion: ">=1.25.0-0"

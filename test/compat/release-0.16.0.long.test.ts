@@ -1,9 +1,8 @@
 /**
- * Each command, flag and result of the library of 0.16.0. Its project sets no fail mode. `prod` is exported and has a
- * suspension. `next` is connected by hand, and its bundle has an exception with `objects` but no `namespaces`.
+ * The store of 0.16.0. Its project sets no fail mode. `prod` is exported and has a suspension.
+ * `next` is connected by hand, and its bundle has an exception with `objects` but no `namespaces`.
  */
 import fs from 'node:fs';
-import { testNames } from './kept-names.ts';
 import { afterInit, callsOf, testAnswers, testLogLines } from './recorded-fleet.ts';
 import { testRelease } from './recorded-release.ts';
 
@@ -12,13 +11,7 @@ const { written, reviews } = JSON.parse(fs.readFileSync('test/compat/fixtures/0.
 function more(release) {
   testAnswers(release, [{ project: '.', time: written, calls: callsOf(reviews) }]);
   testLogLines(release);
-  testNames(release);
-}
-
-/** No sync can close this export, so an outage refuses nothing there. That release judged it as closed. */
-function correct(_, commands) {
-  commands.find(([line]) => line.endsWith('--outage'))[1] = 0;
 }
 
 const afterWrites = { suspended: false, compliant: true, 'excepted in every namespace': true };
-await testRelease('0.16.0', afterWrites, { keepsUrl: true, afterInit, more, correct });
+await testRelease('0.16.0', afterWrites, { keepsUrl: true, afterInit, more });

@@ -2,6 +2,7 @@
 
 /** The newest first. `version` also names the release's frozen project in test/compat/fixtures. */
 export const RELEASES = [
+  { version: '0.17.0', commit: '4f6bbb35' },
   { version: '0.16.0', commit: '82c5a2bf' },
   { version: '0.15.0', commit: 'ec6f2ab5' },
   { version: '0.14.0', commit: '7a9a5466' },

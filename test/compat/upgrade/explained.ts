@@ -3,11 +3,7 @@ import { readFileSync } from 'node:fs';
 import { VERSION } from './release.ts';
 
 /** Each is `[differences, words of their entry]`. */
-const EXPLANATIONS = [
-  [/\.rules\[.*\]: scope \* -> scope Namespaced$/, '`scope: Namespaced`'],
-  [/^policies\.yml: on\.workflow_dispatch\.inputs\.force\./, 'the new input `force`'],
-  [/^wrangler\.toml: .*(?:compatibility_flags|globs) = /, '`nodejs_compat`'],
-];
+const EXPLANATIONS = [];
 
 /** The notes of each release after the judging one. */
 const [NOTES] = readFileSync('CHANGELOG.md', 'utf8').split(`\n## ${VERSION} `);
