@@ -1,4 +1,4 @@
-/** Runs the loop of deliver/converge.ts for many clusters, and makes each one's row of the report. */
+/** Plans and delivers many clusters with deliver/converge.ts, and makes each one's row of the report. */
 
 import pMap from 'p-map';
 import { DeniedWritesError, hasCode } from '#cluster-client';
@@ -77,7 +77,7 @@ export async function planAhead(
   fleet: Fleet,
   jobs: readonly ClusterJob[],
 ): Promise<{ readonly jobs: readonly ClusterJob[]; readonly refused: readonly ClusterResult[] }> {
-  const planJob = createPlanner(fleet, jobs);
+  const planJob = createJobPlanner(fleet, jobs);
   const planAndTry = async (job: ClusterJob): Promise<Plan> => {
     const plan = await planJob(job);
     const { rights, webhooks, native } = plan.changes;
@@ -102,7 +102,7 @@ export async function planAhead(
  * and its new webhooks.
  */
 export function syncClusters(fleet: Fleet, jobs: readonly ClusterJob[]): Promise<readonly ClusterResult[]> {
-  const planJob = createPlanner(fleet, jobs);
+  const planJob = createJobPlanner(fleet, jobs);
 
   let finished = 0;
   const syncCluster = async (job: ClusterJob): Promise<ClusterResult> => {
@@ -134,7 +134,7 @@ async function deliverCluster(
 }
 
 /** Returns a function that plans one of the `jobs`. It throws `InputError` if two contexts lead to one cluster. */
-function createPlanner(fleet: Fleet, jobs: readonly ClusterJob[]): (job: ClusterJob) => Promise<Plan> {
+function createJobPlanner(fleet: Fleet, jobs: readonly ClusterJob[]): (job: ClusterJob) => Promise<Plan> {
   const namesByUid = new Map<string, string>();
 
   return async (job) => {
