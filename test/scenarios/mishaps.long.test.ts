@@ -151,7 +151,7 @@ const undeclare = (renamed) => async (fleet) => {
   fleet.declareAgain = () => Object.assign(project, { clusters: { other, prod } });
   project.clusters = { other, ...(renamed && { [renamed]: prod }) };
   for (const isDryRun of [true, false]) {
-    const request = { allowRemoval: false, allowDeletion: true, isDryRun };
+    const request = { allowAnyLoss: false, allowDeletion: true, isDryRun };
     const { failure, diagnostics } = await fleet.syncFiles(POLICIES, request, {}, 'prod');
     expect([failure, diagnostics[0].message]).toEqual([
       undefined,
@@ -524,7 +524,7 @@ it('the folder of an undeclared cluster goes once its sender is silent', async (
   const fleet = await start();
   await undeclare()(fleet);
   fleet.world.tick(600);
-  expect(await fleet.syncFiles(POLICIES, { allowRemoval: false }, {}, 'prod')).toBeUndefined();
+  expect(await fleet.syncFiles(POLICIES, { allowAnyLoss: false }, {}, 'prod')).toBeUndefined();
   expect(await fleet.textOf('webhooks.yaml')).toBeUndefined();
 });
 

@@ -264,7 +264,7 @@ it('a sync that publishes nothing knows the filter of a param whose keys are not
     object('ConfigMap', 'names', 'default', { data: { z: 'bad', a: 'other' } }),
   ];
   const [first] = (await world.sync(policies)).clusters;
-  const [again] = (await world.sync(policies, { keepsChannels: true })).clusters;
+  const [again] = (await world.sync(policies, { noPublish: true })).clusters;
   expect([again.actions, again.outage]).toEqual([[], first.outage]);
 });
 
@@ -278,7 +278,7 @@ it('the late mutating configuration comes and goes with its policies', async () 
   await world.sync([policy('maps'), mutation('mark', "'x'", { spec: { variables, reinvocationPolicy: 'IfNeeded' } })]);
   expect([hasLate(), (await status()).state]).toEqual([true, 'enforcing']);
   for (const name of ['a', 'b'])
-    await world.sync([policy('maps', `object.metadata.name != '${name}'`)], { allowRemoval: true });
+    await world.sync([policy('maps', `object.metadata.name != '${name}'`)], { allowAnyLoss: true });
   expect([hasLate(), (await status()).state]).toEqual([false, 'enforcing']);
 });
 

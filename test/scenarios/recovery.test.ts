@@ -71,7 +71,7 @@ describe.each([
       writeFile: async (path, text) => files.set(path, text),
     });
   const run = async (manifests = POLICIES, more = {}) =>
-    syncFleet(fleet(), { ...(await build(manifests)), allowRemoval: true, out, ...more });
+    syncFleet(fleet(), { ...(await build(manifests)), allowAnyLoss: true, out, ...more });
   async function sync(...args) {
     const { clusters, warnings } = await run(...args);
     if (out) {

@@ -156,7 +156,7 @@ it('`status` and `doctor` of clusters that answer', async () => {
 
 it('`sync`, also with `--impact`', async () => {
   const fleet = world.fleet();
-  const plan = await syncFleet(fleet, { ...(await build([noLatest()])), allowRemoval: true, isDryRun: true });
+  const plan = await syncFleet(fleet, { ...(await build([noLatest()])), allowAnyLoss: true, isDryRun: true });
   const impact = impactOf(await fleetImpact(fleet, plan.transitions));
 
   const reports = [syncReport(firstSync, 'json', false, testIo()), syncReport(plan, 'json', true, testIo(), impact)];

@@ -66,7 +66,7 @@ export async function exportedFleet(declared = {}, atEnd = onTestFinished) {
     async sync(manifests, more, changes, name) {
       const { clusters } = await syncFleet(ci(changes), {
         ...(await build(manifests)),
-        allowRemoval: true,
+        allowAnyLoss: true,
         out,
         ...more,
       });

@@ -131,7 +131,7 @@ export async function createWorld(declared = {}, start = Date.parse('2027-01-01T
     }),
     /** Also waits until the function follows. */
     async move(intent) {
-      const plan = await makeMove(world.fleet(), { channel: 'stable', allowRemoval: true, ...intent });
+      const plan = await makeMove(world.fleet(), { channel: 'stable', allowAnyLoss: true, ...intent });
       world.tick();
       return plan;
     },
@@ -145,7 +145,7 @@ export async function createWorld(declared = {}, start = Date.parse('2027-01-01T
       return connected;
     },
     sync: async (manifests, more = {}) =>
-      syncFleet(world.fleet(), { ...(await build(manifests)), allowRemoval: true, ...more }),
+      syncFleet(world.fleet(), { ...(await build(manifests)), allowAnyLoss: true, ...more }),
     /** `admitted`, `denied`, or `refused` for a failed call. */
     async verdict(name, ...sent) {
       const { allowed, message } = await cluster(name).create(object(...sent));

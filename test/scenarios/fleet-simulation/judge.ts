@@ -152,7 +152,7 @@ export function createJudge(site, scheduler, random, commits, isSkewed, count, s
           for (const views of [model.past, model.possible])
             views.unshift(...history[channel].map((one) => viewIn(one, name)));
         const isGuarded =
-          before && actor.kind !== 'rollback' && !actor.flags.allowRemoval && !(isJoining && actor.stalledUntil);
+          before && actor.kind !== 'rollback' && !actor.flags.allowAnyLoss && !(isJoining && actor.stalledUntil);
         const isLost = (one, index) =>
           index < 3 &&
           one.action === 'Deny' &&

@@ -31,7 +31,7 @@ import { createSite, REFRESH_MS } from './site.ts';
 import { createSuspensions } from './suspensions.ts';
 
 const ROUNDS = 12;
-const FLAGS = { '--allow-deletion': 'allowDeletion', '--allow-any-loss': 'allowRemoval', '--republish': 'republishes' };
+const FLAGS = { '--allow-deletion': 'allowDeletion', '--allow-any-loss': 'allowAnyLoss', '--republish': 'republishes' };
 const COMMANDS = [
   [9, { kind: 'sync' }],
   [2, { kind: 'sync', selector: parseSelectorText('ring=0') }],
@@ -327,7 +327,7 @@ async function run(seed, broken, count, trace) {
             [
               [
                 { commit: commits.at(-1), isDeployed },
-                { kind: 'sync', allowRemoval: true },
+                { kind: 'sync', allowAnyLoss: true },
               ],
             ],
             0,
@@ -368,7 +368,7 @@ async function run(seed, broken, count, trace) {
       const operator = pick(operators);
       if (chance(0.6)) commits.push(await nextCommit(commits.at(-1), random, readers.hasOldest()));
       if (chance(0.8)) operator.commit = commits.at(-1);
-      commands.push([{ ...operator }, { ...weighted(COMMANDS, random), allowRemoval: chance(0.7) }]);
+      commands.push([{ ...operator }, { ...weighted(COMMANDS, random), allowAnyLoss: chance(0.7) }]);
     }
     for (let left = round % 3; left > 0; left--)
       commands.splice(int(commands.length), 0, [{ ...operators[0] }, { kind: 'roll-up' }]);

@@ -23,7 +23,7 @@ describe('labels', () => {
   ])('%s that takes a Deny binding away needs a flag, and the plan names it', async (_, settings, selector) => {
     await world.publish([SECRETS], { channel: 'other' });
     declare(settings);
-    await expect(world.sync([only(selector)], { allowRemoval: false })).rejects.toThrow(
+    await expect(world.sync([only(selector)], { allowAnyLoss: false })).rejects.toThrow(
       'prod would lose the Deny binding maps',
     );
     expect(await verdict()).toBe('denied');
@@ -49,7 +49,7 @@ describe('labels', () => {
     declare({ labels: { tier: 'prod' } });
     expect(String((await world.sync([only('tier=prod')])).warnings)).toContain('keeps its old labels');
     expect(await verdict()).toBe('denied');
-    await world.move({ kind: 'promote', from: 'stable', channel: 'slow', allowRemoval: false });
+    await world.move({ kind: 'promote', from: 'stable', channel: 'slow', allowAnyLoss: false });
     expect([await verdict(), await status()]).toMatchObject(['denied', { labels: { tier: 'prod' } }]);
   });
 
@@ -66,7 +66,7 @@ describe('labels', () => {
     await world.publish([MAPS], { channel: 'other' });
     await world.publish([MAPS, SECRETS]);
     declare({ channel: 'other' });
-    await expect(world.sync([MAPS, SECRETS], { allowRemoval: false })).rejects.toThrow('Deny binding secrets');
+    await expect(world.sync([MAPS, SECRETS], { allowAnyLoss: false })).rejects.toThrow('Deny binding secrets');
   });
 
   it('a cluster can leave a channel that the store has lost', async () => {
@@ -76,7 +76,7 @@ describe('labels', () => {
     world.bucket.get = async (key, options) => (key === 'channels/slow.json' ? { kind: 'missing' } : get(key, options));
 
     declare({ channel: 'stable', labels: { env: 'prod' } });
-    await world.sync([only('env=prod')], { allowRemoval: false });
+    await world.sync([only('env=prod')], { allowAnyLoss: false });
 
     expect([await verdict(), await status()]).toMatchObject(['denied', { channel: 'stable' }]);
   });

@@ -30,11 +30,11 @@ export const promote: Verb = defineVerb({
     const [from, to = from, ...more] = args.paths;
     if (from === undefined || to === undefined || more.length > 0)
       throw new InputError('give one or two channels: `postern promote stable` accepts the candidate of stable');
-    const allowRemoval = args.given('allow-any-loss');
+    const allowAnyLoss = args.given('allow-any-loss');
     const fleet = await fleetOf(args, io);
     return runMove(
       fleet,
-      { kind: 'promote', from, channel: to, allowRemoval, allowFailing: args.given('allow-failing') },
+      { kind: 'promote', from, channel: to, allowAnyLoss, allowFailing: args.given('allow-failing') },
       args,
       io,
       { allowStale: args.given('allow-stale'), updatesClusters: fleet.project.broken === undefined },

@@ -58,7 +58,7 @@ export const publishVerb: Verb = defineVerb({
     const bundle = given ?? (await buildBundle(fleet, args, say, io))?.bundle;
     if (!bundle) return 1;
 
-    const overrides = { allowRemoval: args.given('allow-any-loss'), allowFailing: args.given('allow-failing') };
+    const overrides = { allowAnyLoss: args.given('allow-any-loss'), allowFailing: args.given('allow-failing') };
     return runMove(
       fleet,
       { kind: 'publish', channel: name, bundle, isFromFile: given !== undefined, candidate, expires, ...overrides },

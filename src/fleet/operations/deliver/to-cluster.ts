@@ -24,7 +24,7 @@ export const TO_CLUSTER: Delivery<DeliveryResult> = {
       fleet,
       { ...known, request, before, last: before },
       channel,
-      chooseSyncDefaults,
+      chooseSyncDefaults(asked),
     );
     if (!known.isTakenOver) await refuseRestoredStore(fleet, input, known.observed.installed);
     return { input, present: { document: before }, advice: [], client, isComplete: false };

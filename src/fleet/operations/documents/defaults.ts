@@ -25,9 +25,16 @@ export interface Defaults {
   readonly kind: 'sync' | 'connect' | 'kept' | 'postponed';
 }
 
-/** `cluster` is absent for a new cluster. `isIncident` is set for a sync that publishes nothing, or rotates tokens. */
-export function defaultsForSync(name: string, cluster: Cluster | undefined, isIncident: boolean): Defaults {
-  const isKept = isIncident && cluster !== undefined && !connectionOf(name, cluster).record.hasDefaults;
+/** The flags with which a sync is used in incidents, and so gives no cluster a new default. */
+export interface IncidentFlags {
+  readonly noPublish?: boolean;
+  readonly rotates?: boolean;
+}
+
+/** `cluster` is absent for a new cluster. */
+export function defaultsForSync(name: string, cluster: Cluster | undefined, flags: IncidentFlags): Defaults {
+  const isKept =
+    (flags.noPublish || flags.rotates) && cluster !== undefined && !connectionOf(name, cluster).record.hasDefaults;
   return isKept ? keptDefaults(name, cluster) : { kind: 'sync', values: SYNC_DEFAULTS };
 }
 

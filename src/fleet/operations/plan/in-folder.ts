@@ -38,7 +38,7 @@ export async function observeExport(
 
   const last = before ?? (await recoverExport(fleet, request, exported));
   const known = await observeWithoutAccess(fleet, request, before, exported);
-  const input = await readRenderInput(fleet, { ...known, request, before, last }, channel, chooseSyncDefaults);
+  const input = await readRenderInput(fleet, { ...known, request, before, last }, channel, chooseSyncDefaults(request));
   refuseEditedCredentials(input);
   await refuseRestoredStore(fleet, input, known.given.lastRendered?.installed);
 

@@ -72,10 +72,11 @@ export async function observeWithAccess(
  */
 export async function observeWithoutAccess(
   fleet: Fleet,
-  { name, settings, isIncident = false }: ClusterRequest,
+  request: ClusterRequest,
   before: Cluster | undefined,
   exported: Exported,
 ): Promise<ClusterKnowledge> {
+  const { name, settings } = request;
   const inFiles = installedAmong(exported.webhooks, name);
   const given = {
     isExport: true,
@@ -94,7 +95,7 @@ export async function observeWithoutAccess(
   // answer.
   const context = settings.context ?? name;
   const client = fleet.cluster(context);
-  const { failClosed } = webhookSettingsOf(fleet.project, settings, defaultsForSync(name, before, isIncident).values);
+  const { failClosed } = webhookSettingsOf(fleet.project, settings, defaultsForSync(name, before, request).values);
   const needsProof = failClosed && !settings.failClosedWithoutProof && !record.mayFailClosed;
   const asksCluster = needsProof && !isReported && !(await fleet.lacksContext(context));
   const probed = asksCluster ? await probeCluster(client, 'installed') : bySender?.probed;

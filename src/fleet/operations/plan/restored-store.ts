@@ -29,7 +29,8 @@ export async function refuseRestoredStore(
     documents: { before },
     channelName,
   } = published;
-  if (!before || !installed || request.allowsRestoredStore || opensCluster(input, installed)) return;
+  if (request.allowAnyLoss || request.isChannelPublished) return;
+  if (!before || !installed || opensCluster(input, installed)) return;
 
   // A sync that has begun to replace these webhooks may finish, as the second one after a lost bucket must. `backstop`
   // is absent until a delivery has ended, and an export keeps its old webhooks while it has an `unwritten` routing.

@@ -34,7 +34,7 @@ interface IntentBase {
   /** `--allow-deletion`: policies and bindings may be removed. */
   readonly allowDeletion?: boolean;
   /** `--allow-any-loss`: that too, and a cluster may lose a Deny binding through a label, a selector or a wide exception. */
-  readonly allowRemoval?: boolean;
+  readonly allowAnyLoss?: boolean;
   /** `--allow-failing`: a policy may refuse every request. */
   readonly allowFailing?: boolean;
   /** `--republish`: the move may undo a rollback. */

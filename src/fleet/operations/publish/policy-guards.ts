@@ -48,12 +48,12 @@ export async function guardPolicies(fleet: Fleet, given: GuardedMove): Promise<r
     : { ...given, next: given.content, compiled: given.before ?? given.compiled };
 
   const { intent, compiled, differences, next } = move;
-  const { allowRemoval, allowDeletion, allowFailing, republishes } = intent;
+  const { allowAnyLoss, allowDeletion, allowFailing, republishes } = intent;
   const way = wayOf(intent);
   const isEnforced = !next.shadow;
   const warnings: string[] = [];
 
-  if (!allowRemoval) warnings.push(...(await runGuard('idleBinding', way, () => checkIdleBindings(fleet, move))));
+  if (!allowAnyLoss) warnings.push(...(await runGuard('idleBinding', way, () => checkIdleBindings(fleet, move))));
   warnings.push(...(await runGuard('newIdleBinding', way, () => checkNewBindings(fleet, move))));
 
   // This comes first, because a sync goes on after it. It then gives the clusters the webhooks for the rollback.
@@ -63,11 +63,11 @@ export async function guardPolicies(fleet: Fleet, given: GuardedMove): Promise<r
   if (bringsBundle && isEnforced)
     warnings.push(...(await runGuard('replacedFile', way, () => checkReplacedFile(fleet, move))));
   if (bringsBundle) warnings.push(...wideExceptionWarnings(differences, compiled, fleet.now()));
-  if (intent.kind === 'publish' && move.before && !allowRemoval)
+  if (intent.kind === 'publish' && move.before && !allowAnyLoss)
     await runGuard('exceptionEverywhere', way, () => checkExceptionNamespaces(differences, intent.bundle));
 
-  if (guardStops('removal', way) && bringsBundle && !allowRemoval) refuseLoss(differences, compiled, allowDeletion);
-  if (guardStops('lostDenial', way) && !allowRemoval) await refuseDenialsLostByMove(fleet, move);
+  if (guardStops('removal', way) && bringsBundle && !allowAnyLoss) refuseLoss(differences, compiled, allowDeletion);
+  if (guardStops('lostDenial', way) && !allowAnyLoss) await refuseDenialsLostByMove(fleet, move);
 
   return warnings;
 }

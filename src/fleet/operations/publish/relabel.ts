@@ -16,7 +16,7 @@ import { UndoesRollback } from './rolled-back.ts';
 export interface RelabelOptions {
   readonly command: 'sync' | 'connect';
   /** `--allow-any-loss`: a cluster may lose Deny bindings through its new labels. */
-  readonly allowRemoval?: boolean;
+  readonly allowAnyLoss?: boolean;
   /** `--republish`: gives clusters their declared labels even if a rollback took those back. */
   readonly republishes?: boolean;
   /** How the project delivers, which decides the command that a message names. */
@@ -42,7 +42,7 @@ export async function planRelabel(
   name: string,
   channel: Channel,
   members: readonly ChannelMember[],
-  { command, allowRemoval = false, republishes = false, bundle, delivery }: RelabelOptions,
+  { command, allowAnyLoss = false, republishes = false, bundle, delivery }: RelabelOptions,
 ): Promise<ChannelPlan> {
   const clusters: string[] = [];
   const warnings: string[] = [];
@@ -64,7 +64,7 @@ export async function planRelabel(
   }
   if (clusters.length === 0) return { warnings };
 
-  const intent = { kind: 'relabel', channel: name, command, clusters, allowRemoval, republishes } as const;
+  const intent = { kind: 'relabel', channel: name, command, clusters, allowAnyLoss, republishes } as const;
   return { warnings, ...(await planOrWithhold(fleet, intent, delivery)) };
 }
 

@@ -59,12 +59,14 @@ export interface ClusterRequest extends ClusterMode {
   readonly rotates?: boolean;
   /** A random suffix, which the URLs get if they are due for a new one. Without it, they keep the newest. */
   readonly newSuffix?: string;
-  /** The command is one for incidents, so it gives the cluster no new default (documents/defaults.ts). */
-  readonly isIncident?: boolean;
+  /** `--no-publish`. Such a sync gives the cluster no new default (documents/defaults.ts). */
+  readonly noPublish?: boolean;
   /** `connect -o json`: the user writes the webhooks by hand. */
   readonly asksForUrls?: boolean;
-  /** Replaces webhooks that are newer than the store (plan/restored-store.ts). */
-  readonly allowsRestoredStore?: boolean;
+  /** `--allow-any-loss`: webhooks that are newer than the store may be replaced (plan/restored-store.ts). */
+  readonly allowAnyLoss?: boolean;
+  /** The command publishes the checkout's policies to the cluster's channel. */
+  readonly isChannelPublished?: boolean;
   /** Replaces the webhooks of another project. */
   readonly takesOver?: boolean;
   /** `--forget-previous`: the webhooks need not cover the previous revision. */

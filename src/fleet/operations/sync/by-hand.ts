@@ -43,13 +43,15 @@ export function connectCluster(
     changes.failClosed === false && (await readCluster(leasedFleet.store, name)) !== undefined;
 
   return throughGate(fleet, write, async (leasedFleet) =>
-    connect(leasedFleet, name, changes, { isIncident: await opens(leasedFleet), ...options }),
+    connect(leasedFleet, name, changes, { keepsDefaults: await opens(leasedFleet), ...options }),
   );
 }
 
-interface ConnectOptions extends Pick<ClusterRequest, 'rotates' | 'isIncident' | 'forgets' | 'asksForUrls'> {
+interface ConnectOptions extends Pick<ClusterRequest, 'rotates' | 'forgets' | 'asksForUrls'> {
   /** Uses only the store and the function. */
   readonly withoutCluster?: boolean;
+  /** The command is one for incidents, so it gives the cluster no new default (documents/defaults.ts). */
+  readonly keepsDefaults?: boolean;
 }
 
 /** Plans a cluster with its present settings and `changes`, and prepares the function for it. */
@@ -57,7 +59,7 @@ async function connect(
   fleet: Fleet,
   name: string,
   changes: DeclaredCluster,
-  { withoutCluster = false, ...options }: ConnectOptions,
+  { withoutCluster = false, keepsDefaults = false, ...options }: ConnectOptions,
 ): Promise<Preparation> {
   const before = await readCluster(fleet.store, name);
   if (withoutCluster && hasJoined(fleet, name, before))
@@ -79,7 +81,7 @@ async function connect(
   if (before?.channel !== channelName) await checkChannelKey(fleet, 'connect', name, channelName);
 
   const mode = modeOf(fleet.project, settings, { kind: 'by-hand', withoutCluster });
-  const delivery = byHand(withoutCluster);
+  const delivery = byHand(withoutCluster, keepsDefaults);
   const plan = await planCluster(fleet, delivery, { name, settings, ...mode, ...options, isNewContext }, channel);
   printWarnings(fleet, await guardNewView(name, formerView, plan.published.views.wanted));
 
@@ -165,7 +167,7 @@ export function rotateToken(
       );
 
     if (again || !connectionOf(name, cluster).isRotating)
-      return connect(fleet, name, changes, { rotates: true, isIncident: true });
+      return connect(fleet, name, changes, { rotates: true, keepsDefaults: true });
     if (await endRotation(fleet, name, cluster, installed)) return 'ended';
     return handWrittenIn(installed, cluster).length > 0 ? 'waiting-for-urls' : 'waiting';
   });
@@ -182,7 +184,7 @@ export function rotateWithoutCluster(unleasedFleet: Fleet, name: string, again =
     if (hasJoined(fleet, name, cluster)) throw ownTokenError(name);
 
     const rotates = again || !connectionOf(name, cluster).isRotating;
-    return connect(fleet, name, {}, { rotates, isIncident: true, withoutCluster: true });
+    return connect(fleet, name, {}, { rotates, keepsDefaults: true, withoutCluster: true });
   });
 }
 

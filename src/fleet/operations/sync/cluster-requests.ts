@@ -4,7 +4,7 @@ import { type DeclaredCluster, hasAccess, modeOf } from '#fleet/project';
 import { askFunction } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 import type { ClusterRequest } from '../render/input.ts';
-import { isIncident, type SyncJob } from './plan-channels.ts';
+import type { SyncJob } from './plan-channels.ts';
 
 /** `published` names the channels that get the checkout's policies from this command. */
 export async function clusterRequests(
@@ -14,6 +14,7 @@ export async function clusterRequests(
   published: readonly string[] = [],
 ): Promise<readonly ClusterRequest[]> {
   const { delivery, isDryRun = false, rotates = false, forgets = false, takesOver = false } = job;
+  const { noPublish = false, allowAnyLoss = false } = job;
   const deploysPods = hasAccess(delivery) && fleet.project.image !== undefined;
   const hasStoreRoutes = deploysPods && (await askFunction(fleet)).kind === 'answered';
 
@@ -23,10 +24,11 @@ export async function clusterRequests(
     ...modeOf(fleet.project, settings, delivery),
     isDryRun,
     rotates,
-    isIncident: isIncident(job),
+    noPublish,
     forgets,
     takesOver,
-    allowsRestoredStore: job.allowRemoval === true || published.includes(settings.channel ?? fleet.project.channel),
+    allowAnyLoss,
+    isChannelPublished: published.includes(settings.channel ?? fleet.project.channel),
     hasStoreRoutes,
   }));
 }

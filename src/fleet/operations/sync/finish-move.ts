@@ -119,7 +119,7 @@ async function deliver(
   clusters: readonly DirectCluster[],
   isDryRun: boolean,
 ): Promise<readonly ClusterResult[]> {
-  const job = { delivery: { kind: 'apply' }, keepsChannels: true, isDryRun } as const;
+  const job = { delivery: { kind: 'apply' }, noPublish: true, isDryRun } as const;
   const declarations = clusters.map(({ name, settings }) => [name, settings] as const);
   const requests = await clusterRequests(fleet, job, declarations);
 

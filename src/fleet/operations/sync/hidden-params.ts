@@ -65,8 +65,7 @@ export async function guardHiddenParams(
       if (hidden.length === 0) continue;
 
       const loss = `${name} would lose the param ${someOf(hidden, 'objects')} of binding ${binding}, because a param in your files hides those of the cluster: ${FIX}`;
-      if (!job.allowRemoval && !job.keepsChannels)
-        throw new InputError(`${loss}, or publish that with --allow-any-loss`);
+      if (!job.allowAnyLoss && !job.noPublish) throw new InputError(`${loss}, or publish that with --allow-any-loss`);
       lost.set(name, [...new Set([...(lost.get(name) ?? []), ...hidden.map((text) => `${text} of the cluster`)])]);
       // A cluster that the sync leaves alone has no row in which the loss could stand.
       if (!change.settings) warnings.push(loss);

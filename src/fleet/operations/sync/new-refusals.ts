@@ -24,7 +24,7 @@ import { guardStops } from '../publish/guards.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
 import { type Enforcement, findLostParams, findNewErrors, type Refusal } from './cluster-refusals.ts';
-import { isIncident, type PlannedChannels, type SyncJob, syncWayOf } from './plan-channels.ts';
+import { type PlannedChannels, type SyncJob, syncWayOf } from './plan-channels.ts';
 import type { ClusterSelection } from './select-clusters.ts';
 import { findUnrenewedFacts } from './unrenewed-facts.ts';
 
@@ -62,7 +62,7 @@ export async function guardNewRefusals(
 
   const isWithheld = plans.some(({ withheld }) => withheld) && plans.every(({ move }) => move?.isUnchanged ?? true);
   const certain = refusals.filter(({ isCertain }) => isCertain);
-  if (certain.length > 0 && !request.keepsChannels && !isWithheld) throw failureError(refusalLines(certain));
+  if (certain.length > 0 && !request.noPublish && !isWithheld) throw failureError(refusalLines(certain));
   return refusalLines(refusals);
 }
 
@@ -133,7 +133,7 @@ async function findRefusals(fleet: Fleet, job: SyncJob, change: ClusterChange): 
   const { delivery } = job;
   const { name, cluster, settings, next } = change;
   const wasClosed = cluster !== undefined && connectionOf(name, cluster).failClosed === true;
-  const defaults = defaultsForSync(name, cluster, isIncident(job)).values;
+  const defaults = defaultsForSync(name, cluster, job).values;
   const failClosed = settings ? webhookSettingsOf(fleet.project, settings, defaults).failClosed : wasClosed;
 
   const first = cluster ? firstLabels(name, cluster) : (settings?.labels ?? {});

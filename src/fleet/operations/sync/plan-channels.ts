@@ -24,7 +24,7 @@ export interface SyncRequest {
   readonly bundle: EncodedBundle;
   /** Selects the only clusters that change. For them, new policies are a canary. */
   readonly selector?: Selector | undefined;
-  /** The names of the only clusters that change. It needs `keepsChannels`. */
+  /** The names of the only clusters that change. It needs `noPublish`. */
   readonly only?: readonly string[];
   /** Creates no native binding of a suspended policy. Nobody watches a scheduled sync. */
   readonly keepsSuspensions?: boolean;
@@ -32,15 +32,15 @@ export interface SyncRequest {
   /** The policies become a shadow: they are compared, and decide nothing. */
   readonly isShadow?: boolean;
   /** Publishes nothing. The clusters get the webhooks for what their channels have, so a candidate stays one. */
-  readonly keepsChannels?: boolean;
+  readonly noPublish?: boolean;
   /**
    * The candidate of the project's channel stays, because these policies have nothing to do with it. `syncFleet`
    * decides that.
    */
   readonly keepsCandidate?: boolean;
   /** `--allow-any-loss`: policies may be removed, and a cluster may lose Deny bindings by its labels or channel. */
-  readonly allowRemoval?: boolean;
-  /** Allows only a part of what `allowRemoval` does: policies and bindings that are no longer in the files. */
+  readonly allowAnyLoss?: boolean;
+  /** Allows only a part of what `allowAnyLoss` does: policies and bindings that are no longer in the files. */
   readonly allowDeletion?: boolean;
   /** Publishes a policy although it would refuse every request that it applies to. */
   readonly allowFailing?: boolean;
@@ -66,14 +66,6 @@ export interface SyncJob extends Omit<SyncRequest, 'out'> {
 /** Returns the column of `GUARDS` that applies to a sync. */
 export function syncWayOf({ isShadow }: SyncJob): Way {
   return isShadow ? 'syncShadow' : 'sync';
-}
-
-/** Whether a sync is of a kind that is used in incidents, and so gives no cluster a new default. */
-export function isIncident({
-  keepsChannels = false,
-  rotates = false,
-}: Pick<SyncJob, 'keepsChannels' | 'rotates'>): boolean {
-  return keepsChannels || rotates;
 }
 
 export interface PlannedChannels {
@@ -126,7 +118,7 @@ export async function planChannels(
 
       // A cluster that changes its channel must not lose Deny bindings. Check two views: while a revision is pending,
       // the cluster runs one and is meant to run another.
-      if (changesChannel && guardStops('lostByChannel', syncWayOf(request)) && !request.allowRemoval) {
+      if (changesChannel && guardStops('lostByChannel', syncWayOf(request)) && !request.allowAnyLoss) {
         const meantBefore = old && wantedView(old, member.name, firstLabels(member.name, cluster));
         // A cluster that returns from a holding channel may lose bindings that were deleted, since those have passed
         // their own guard. It must not lose any through its labels or their selectors.
@@ -157,14 +149,14 @@ async function planChannel(
   members: readonly ChannelMember[],
   request: SyncJob,
 ): Promise<ChannelPlan> {
-  const { isShadow, keepsChannels } = request;
-  if (!current && (isShadow || keepsChannels))
+  const { isShadow, noPublish } = request;
+  if (!current && (isShadow || noPublish))
     throw new InputError(
       `the channel \`${name}\` does not exist, and making it would enforce these policies: first sync the policies that should be enforced`,
     );
 
   const isProjectChannel = name === fleet.project.channel;
-  if (keepsChannels || (isShadow && !isProjectChannel)) return {};
+  if (noPublish || (isShadow && !isProjectChannel)) return {};
   if (current && isShadow) return planShadow(fleet, name, current, request);
   return current && !isProjectChannel
     ? planRelabel(fleet, name, current, members, { ...request, command: 'sync' })
@@ -203,7 +195,7 @@ async function planPublish(
   {
     bundle,
     selector,
-    allowRemoval = false,
+    allowAnyLoss = false,
     allowDeletion = false,
     allowFailing = false,
     republishes = false,
@@ -220,7 +212,7 @@ async function planPublish(
   const kept = keepsCandidate ? current?.candidate : undefined;
   const lacking = kept && bundle.digest !== current?.digest ? ', without the changes of this sync' : '';
 
-  const overrides = { allowRemoval, allowDeletion, allowFailing, republishes };
+  const overrides = { allowAnyLoss, allowDeletion, allowFailing, republishes };
   const content = { bundle, candidate, relabelled, settlesRollbacks, keepsCandidate };
   const intent = { kind: 'publish', command: 'sync', channel: name, ...content, ...overrides } as const;
   const plan = await planOrWithhold(fleet, intent, delivery);

@@ -1,7 +1,4 @@
-/**
- * Plans what a sync publishes, and how it notes its Git commit (rollout/published-commit.ts). A "trial" is a sync that
- * does not enforce the checkout everywhere: one with `--shadow`, `--selector` or `--no-publish`.
- */
+/** Plans what a sync publishes, and how it notes its Git commit (rollout/published-commit.ts). */
 
 import { decodeBundle, readChannel } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
@@ -34,7 +31,7 @@ export async function planPublication(
   const { project, store, archive } = fleet;
   const { selected, stored } = selection;
   const active = (await readChannel(store, project.channel))?.channel;
-  const isTrial = request.isShadow || request.keepsChannels || request.selector !== undefined;
+  const enforcesEverywhere = !request.isShadow && !request.noPublish && request.selector === undefined;
 
   // Plan with the decoded bundle, as later commands will, and not with `request.compiled`. The digest of a prefilter
   // depends on the order of a param's keys, and the bundle sorts them.
@@ -43,7 +40,7 @@ export async function planPublication(
 
   // A full sync ends the candidate, unless that is from other work and changes other objects than this sync does.
   const keepsCandidate =
-    !isTrial &&
+    enforcesEverywhere &&
     active?.candidate !== undefined &&
     (await commit.isOtherWork(active.candidate.digest)) &&
     (await isUnrelatedToCandidate(fleet, project.channel, active, digest));
@@ -63,7 +60,7 @@ export async function planPublication(
   const warnings = [...hidden.warnings, ...(await guardNewRefusals(fleet, request, selection, planned))];
 
   const recordCommit = async (): Promise<void> => {
-    if (!active || !isTrial) return commit.published(keepsCandidate);
+    if (!active || enforcesEverywhere) return commit.published(keepsCandidate);
 
     // Without a move, the channel's candidate may be of another commit, whose note must stay.
     const move = moves.find(({ intent }) => intent.channel === project.channel);

@@ -54,7 +54,7 @@ export async function refreshRequest(fleet: Fleet, out: string | undefined): Pro
   const due = await pMap(declared, selectIfDue, IN_PARALLEL);
 
   const [compiled, bundle] = await Promise.all([archive.policies(digest), fetchBundle(store, digest)]);
-  return { compiled, bundle, out, keepsChannels: true, keepsSuspensions: true, only: due.flat(), others };
+  return { compiled, bundle, out, noPublish: true, keepsSuspensions: true, only: due.flat(), others };
 }
 
 async function isDue(

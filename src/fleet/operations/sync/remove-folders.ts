@@ -51,7 +51,7 @@ export async function undeclaredFolders(fleet: Fleet, out: string): Promise<read
  */
 export async function planRemovals(
   fleet: Fleet,
-  { delivery, selector, only, allowRemoval }: SyncJob,
+  { delivery, selector, only, allowAnyLoss }: SyncJob,
   stored: ReadonlyMap<string, Cluster>,
 ): Promise<Removals> {
   const removed: string[] = [];
@@ -62,7 +62,7 @@ export async function planRemovals(
 
   for (const name of await undeclaredFolders(fleet, delivery.folder)) {
     const cluster = stored.get(name);
-    const found = cluster && !allowRemoval && (await reasonToKeep(fleet, name, cluster));
+    const found = cluster && !allowAnyLoss && (await reasonToKeep(fleet, name, cluster));
     if (!found) {
       removed.push(name);
       continue;

@@ -81,7 +81,7 @@ async function listJobs(
   isDryRun: boolean,
 ): Promise<readonly ClusterJob[]> {
   const declarations = names.map((name) => [name, declaredIn(fleet.project, name) ?? {}] as const);
-  const requests = await clusterRequests(fleet, { delivery, keepsChannels: true, isDryRun }, declarations);
+  const requests = await clusterRequests(fleet, { delivery, noPublish: true, isDryRun }, declarations);
 
   const jobOf = async (request: ClusterJob['request']): Promise<ClusterJob> => ({
     request: { ...request, newSuffix: randomBytes(16).toString('hex') },

@@ -47,7 +47,7 @@ const agent = (more) =>
 it.each([
   ['is new', [], agent(), {}, true],
   ['gets a later date', [agent()], agent({ expires: '2099-02-01' }), {}, true],
-  ['is new, with --allow-any-loss', [], agent(), { allowRemoval: true }, false],
+  ['is new, with --allow-any-loss', [], agent(), { allowAnyLoss: true }, false],
   ['is new, and says all on purpose', [], agent({ namespaces: ['*'] }), {}, false],
   ['is published already', [agent()], agent(), {}, false],
   ['is in the first revision of a channel', undefined, agent(), {}, false],

@@ -166,7 +166,7 @@ describe('a promotion', () => {
   it('leaves a rotation unfinished', async () => {
     const world = await beforePromotion();
     world.cluster('prod').isCutOff = true;
-    await world.sync([MAPS, SECRETS], { rotates: true, keepsChannels: true });
+    await world.sync([MAPS, SECRETS], { rotates: true, noPublish: true });
     world.cluster('prod').isCutOff = false;
 
     expect(await run(world, PROMOTE)).toMatchObject({ touched: [], out: expect.stringContaining('(its token)') });

@@ -67,7 +67,7 @@ it('names each denial that a cluster loses, and the narrowest flag for a deletio
   await world.sync([WARNS, ...manyPolicies(['Deny'])]);
   const plan = async (manifests, allowDeletion) =>
     syncReport(
-      await world.sync(manifests, { isDryRun: true, allowRemoval: false, allowDeletion }),
+      await world.sync(manifests, { isDryRun: true, allowAnyLoss: false, allowDeletion }),
       'text',
       true,
       testIo(),

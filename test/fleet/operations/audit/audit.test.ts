@@ -629,7 +629,7 @@ it.each([
   world.project.clusters = { prod: { sender: true, auditExcludes } };
   await world.sync([noLatest()]);
   expect(await judged()).toMatchObject({ state: 'old', problem: '`auditExcludes` has changed since its audit' });
-  await world.sync([policy('other', 'true')], { isShadow: true, allowRemoval: true });
+  await world.sync([policy('other', 'true')], { isShadow: true, allowAnyLoss: true });
   const { findings, shadow } = await audit();
   expect([findings.map(({ name }) => name).sort(), shadow.changes.map(({ name }) => name)]).toEqual([names, ['web']]);
   expect((await judged()).state).toBe('current');
@@ -638,7 +638,7 @@ it.each([
 it('a finding counts for the controls of its check, and for those that no check has', async () => {
   const validations = ['a', 'b'].map((check) => ({ expression: `${check === 'b'} // check: ${check}` }));
   prod.put(object('ConfigMap', 'one'));
-  await world.sync([policy('maps', '', { spec: { validations } })], { allowRemoval: true });
+  await world.sync([policy('maps', '', { spec: { validations } })], { allowAnyLoss: true });
   await audit();
   const checkControls = new Map([
     ['a', ['of a']],

@@ -46,7 +46,7 @@ async function start(declared) {
 
 async function plan(manifests, more = {}, changes = {}, waitMs = 0) {
   const fleet = world.fleet(changes);
-  const result = await syncFleet(fleet, { ...(await build(manifests)), allowRemoval: true, isDryRun: true, ...more });
+  const result = await syncFleet(fleet, { ...(await build(manifests)), allowAnyLoss: true, isDryRun: true, ...more });
   return { result, ...impactOf(await fleetImpact(fleet, result.transitions, waitMs)) };
 }
 const rowsOf = ({ workloads }) => workloads.map(({ effect, name, clusters }) => `${effect} ${name} ${clusters}`);

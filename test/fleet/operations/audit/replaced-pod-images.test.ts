@@ -53,7 +53,7 @@ it.each([
 
 async function effectsOf(world, manifests) {
   const fleet = world.fleet();
-  const { transitions } = await syncFleet(fleet, { ...(await build(manifests)), allowRemoval: true, isDryRun: true });
+  const { transitions } = await syncFleet(fleet, { ...(await build(manifests)), allowAnyLoss: true, isDryRun: true });
   const [{ source, changes }] = await fleetImpact(fleet, transitions);
 
   expect(source).toBe('cluster');

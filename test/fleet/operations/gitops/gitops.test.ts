@@ -61,7 +61,7 @@ const VALIDATING = 'ValidatingWebhookConfiguration postern';
 const ci = () => world.fleet({ cluster: () => NO_ACCESS });
 const declare = (settings) => Object.assign(world.project.clusters.prod, settings);
 const syncAll = async (manifests, more) =>
-  syncFleet(ci(), { ...(await build(manifests)), allowRemoval: true, out, ...more });
+  syncFleet(ci(), { ...(await build(manifests)), allowAnyLoss: true, out, ...more });
 const sync = async (manifests, more) => (await syncAll(manifests, more)).clusters[0];
 const status = async () => (await fleetStatus(ci(), true)).clusters[0];
 const textOf = (file) => readFile(join(out, 'prod', file), 'utf8');

@@ -122,7 +122,7 @@ it('a token that replaces a lost one is accepted by an instance that read the st
   for (const key of prod.objects.keys()) if (key.includes('WebhookConfiguration')) prod.objects.delete(key);
   // Another instance answers the probes.
   world.app = fleet.start();
-  await syncFleet(world.fleet({ signer, store }), { ...(await build([MAPS])), allowRemoval: true });
+  await syncFleet(world.fleet({ signer, store }), { ...(await build([MAPS])), allowAnyLoss: true });
   world.app = busy;
   expect([(await fleet.document()).tokens.length, await fleet.verdicts()]).toEqual([2, ENFORCED]);
 });

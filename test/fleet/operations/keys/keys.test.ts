@@ -274,7 +274,7 @@ describe('the gate', () => {
     connect: (changes) => connectCluster(withOldKey(changes), 'prod', { channel: 'next' }),
     async sync(changes) {
       world.project.clusters.prod.channel = 'next';
-      return syncFleet(withOldKey(changes), { ...(await build([MAPS])), keepsChannels: true });
+      return syncFleet(withOldKey(changes), { ...(await build([MAPS])), noPublish: true });
     },
   };
 
@@ -305,7 +305,7 @@ describe('the gate', () => {
   });
 
   it('a sync names a channel that keeps the old signature', async () => {
-    const result = await syncFleet(fleet(), { ...(await build([MAPS])), keepsChannels: true });
+    const result = await syncFleet(fleet(), { ...(await build([MAPS])), noPublish: true });
 
     expect(result.signedByOtherKey).toEqual(['stable']);
     expect(listWarnings(result)).toContainEqual(expect.stringMatching(/^stable: .*postern keys resign/));
@@ -320,7 +320,7 @@ describe('the gate', () => {
     };
     const warnings = [];
 
-    const intent = { kind, channel: 'stable', allowRemoval: true, ...(await build([MAPS])) };
+    const intent = { kind, channel: 'stable', allowAnyLoss: true, ...(await build([MAPS])) };
     await makeMove(fleet({ call: distrusting }), intent, { warn: (text) => warnings.push(text) });
 
     expect(warnings).toEqual([expect.stringContaining('reads another store')]);

@@ -10,7 +10,7 @@ const NEW = [...OLD, policy('secrets', NOT_BAD, { resources: ['secrets'] })];
 const LEFT_ALONE = expect.stringMatching(
   /newer than the store.*`postern sync .*--no-publish --allow-any-loss`.*recovery\.md/,
 );
-const PLAIN = { allowRemoval: false };
+const PLAIN = { allowAnyLoss: false };
 
 /** Copies the bucket, and returns a function that puts the copy back. */
 async function backUp(world) {
@@ -40,7 +40,7 @@ const failuresOf = ({ clusters }) => clusters.map(({ failure }) => failure);
 describe('a direct sync', () => {
   it.each([
     ['that publishes to the other channel', {}, [LEFT_ALONE, undefined]],
-    ['that publishes nothing', { keepsChannels: true }, [LEFT_ALONE, LEFT_ALONE]],
+    ['that publishes nothing', { noPublish: true }, [LEFT_ALONE, LEFT_ALONE]],
     ['of a shadow', { isShadow: true }, [LEFT_ALONE, LEFT_ALONE]],
     ['in a dry run', { isDryRun: true }, [LEFT_ALONE, undefined]],
   ])('%s leaves the cluster alone, each time', async (_, flags, failures) => {
@@ -55,7 +55,7 @@ describe('a direct sync', () => {
     const world = await restoredAfterPromotion();
     for (const channel of ['stable', 'late']) await world.publish(NEW, { channel });
 
-    expect(failuresOf(await world.sync(NEW, { keepsChannels: true }))).toEqual([undefined, undefined]);
+    expect(failuresOf(await world.sync(NEW, { noPublish: true }))).toEqual([undefined, undefined]);
     expect(await world.verdict('prod', 'Secret', 'bad')).toBe('denied');
   });
 
@@ -64,7 +64,7 @@ describe('a direct sync', () => {
     Object.assign(world.project.clusters.prod, { failClosed: false, prefilter: false });
     world.app = undefined;
 
-    await world.sync(NEW, { ...PLAIN, keepsChannels: true });
+    await world.sync(NEW, { ...PLAIN, noPublish: true });
     expect(await world.verdict('prod', 'Secret', 'bad')).toBe('admitted');
   });
 
@@ -77,9 +77,9 @@ describe('a direct sync', () => {
     await world.publish(OLD);
 
     world.cluster('prod').isCutOff = true;
-    await world.sync(OLD, { ...PLAIN, keepsChannels: true });
+    await world.sync(OLD, { ...PLAIN, noPublish: true });
     world.cluster('prod').isCutOff = false;
-    expect(failuresOf(await world.sync(OLD, { ...PLAIN, keepsChannels: true }))).toEqual([undefined]);
+    expect(failuresOf(await world.sync(OLD, { ...PLAIN, noPublish: true }))).toEqual([undefined]);
   });
 });
 
@@ -97,7 +97,7 @@ it('an export keeps its files until the steps of a recovery', async () => {
   expect([(await sync(NEW, PLAIN)).failure, await textOf('webhooks.yaml')]).toEqual([LEFT_ALONE, files]);
 
   await world.publish(NEW, { channel: 'late' });
-  expect((await sync(NEW, { keepsChannels: true })).failure).toBeUndefined();
+  expect((await sync(NEW, { noPublish: true })).failure).toBeUndefined();
   await deliver();
   expect([await world.verdict('prod', 'Secret', 'bad'), (await sync(NEW, PLAIN)).failure]).toEqual([
     'denied',

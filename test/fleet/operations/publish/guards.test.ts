@@ -114,7 +114,7 @@ const FAULTS = {
     says: /lacks the commit|would undo them/,
     relabels: true,
     async arrange(world) {
-      const intent = { kind: 'publish', channel: 'stable', keepsCandidate: true, allowRemoval: true };
+      const intent = { kind: 'publish', channel: 'stable', keepsCandidate: true, allowAnyLoss: true };
       await makeMove(world.fleet(atCommit('a', 'b')), { ...intent, ...(await build([MAPS, policy('merged')])) });
       relabel(world);
       return atCommit('a');

@@ -15,7 +15,7 @@ beforeEach(async () => {
 
 const stable = async () => (await readChannel(world.store, 'stable')).channel;
 const move = (machine, intent, options) =>
-  makeMove(world.fleet(machine), { channel: 'stable', allowRemoval: true, ...intent }, options);
+  makeMove(world.fleet(machine), { channel: 'stable', allowAnyLoss: true, ...intent }, options);
 const publish = async (machine, manifests, more, options) =>
   move(machine, { kind: 'publish', ...(await build(manifests)), ...more }, options);
 

@@ -113,7 +113,7 @@ describe('a publish', () => {
 
 it('a promotion does not remove a policy unless that is allowed', async () => {
   await world.publish([SECRETS], { channel: 'staging' });
-  await expect(world.move({ kind: 'promote', from: 'staging', allowRemoval: false })).rejects.toThrow('Policy maps');
+  await expect(world.move({ kind: 'promote', from: 'staging', allowAnyLoss: false })).rejects.toThrow('Policy maps');
   expect((await readChannel(world.store, 'stable')).channel.revision).toBe(1);
 });
 

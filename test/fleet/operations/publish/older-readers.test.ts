@@ -110,7 +110,7 @@ describe('a cluster that is stored on a holding channel', () => {
     const { sync, document } = await heldFleet(mistyped);
 
     await expect(sync(mistyped)).rejects.toThrow('prod would lose the Deny binding maps');
-    await sync(mistyped, { allowRemoval: true });
+    await sync(mistyped, { allowAnyLoss: true });
     expect((await document()).channel).toBe('stable');
   });
 

@@ -9,7 +9,7 @@ const MAPS = policy('maps');
 const FAILING = policy('typo', 'object.dta.owner != ""');
 const selecting = (clusters, name = 'advice') =>
   policy(name, NOT_BAD, { clusters, binding: { validationActions: ['Warn'] } });
-const GUARDED = { allowRemoval: false };
+const GUARDED = { allowAnyLoss: false };
 const FILE = { ...GUARDED, isFromFile: true };
 
 let world: Awaited<ReturnType<typeof createWorld>>;

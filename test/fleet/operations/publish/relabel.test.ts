@@ -4,7 +4,7 @@ import { NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
 import { createWorld } from '../world.ts';
 
 const selecting = (clusters) => [policy('all'), policy('maps', NOT_BAD, { clusters })];
-const GUARDED = { allowRemoval: false };
+const GUARDED = { allowAnyLoss: false };
 
 /** `prod` follows the channel `slow`, to which a sync gives only labels. */
 async function withLabels(labels) {

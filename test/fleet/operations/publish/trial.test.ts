@@ -27,8 +27,7 @@ describe('a candidate', () => {
     ['sync --shadow', () => world.sync(TRIED, { isShadow: true })],
     [
       'publish --shadow and sync --no-publish',
-      () =>
-        world.publish(TRIED, { candidate: { shadow: true } }).then(() => world.sync(TRIED, { keepsChannels: true })),
+      () => world.publish(TRIED, { candidate: { shadow: true } }).then(() => world.sync(TRIED, { noPublish: true })),
     ],
   ])('of %s is compared in each cluster, and decides nothing', async (_, start) => {
     await start();
@@ -40,18 +39,15 @@ describe('a candidate', () => {
 
   it('stays a canary while its clusters get their webhooks', async () => {
     await world.publish(TRIED, { candidate: { clusters: ['dev'] } });
-    await world.sync(TRIED, { keepsChannels: true });
+    await world.sync(TRIED, { noPublish: true });
     expect(await verdicts()).toEqual(['denied', 'admitted']);
     await expect(world.sync(TRIED, { isShadow: true })).rejects.toThrow('has a canary');
   });
 
-  it.each([{ isShadow: true }, { keepsChannels: true }])(
-    'is not enforced through a new channel by %j',
-    async (flags) => {
-      world.project.clusters.prod.channel = 'late';
-      await expect(world.sync(TRIED, flags)).rejects.toThrow('making it would enforce');
-    },
-  );
+  it.each([{ isShadow: true }, { noPublish: true }])('is not enforced through a new channel by %j', async (flags) => {
+    world.project.clusters.prod.channel = 'late';
+    await expect(world.sync(TRIED, flags)).rejects.toThrow('making it would enforce');
+  });
 
   it.each([
     [TRIED, {}, /^the candidate .* as a shadow would be promoted: all clusters of stable enforce it/],
@@ -94,7 +90,7 @@ describe('the stale guard', () => {
     return world.fleet({ checkout: async () => ({ head: { id, time: 0, ancestors, changes: [] }, branch, has }) });
   };
   const sync = async (fleet, manifests, flags) =>
-    syncFleet(fleet, { ...(await build(manifests)), allowRemoval: true, ...flags });
+    syncFleet(fleet, { ...(await build(manifests)), allowAnyLoss: true, ...flags });
   beforeEach(() => sync(at('main', 'a'), [MAPS]).then(() => undefined));
 
   it.each([
@@ -128,7 +124,7 @@ describe('the stale guard', () => {
 });
 
 it('--allow-deletion lets a policy go, but not a Deny binding by a label, nor all policies', async () => {
-  const flags = { allowRemoval: false, allowDeletion: true };
+  const flags = { allowAnyLoss: false, allowDeletion: true };
   const inDev = policy('maps', NOT_BAD, { clusters: 'env=dev' });
   await world.sync([inDev, TRIED[1]]);
   await world.sync([inDev], flags);
@@ -152,7 +148,7 @@ describe('a canary from a pull request', () => {
       }),
     });
   const syncAt = async (fleet, manifests, more) =>
-    syncFleet(fleet, { ...(await build(manifests)), allowRemoval: true, ...more });
+    syncFleet(fleet, { ...(await build(manifests)), allowAnyLoss: true, ...more });
   const state = async () => [...(await verdicts()), await world.verdict('prod', 'Service', 'bad')];
   const move = (kind) => makeMove(ci(2), { kind, channel: 'stable', from: 'stable' }).then(() => world.tick());
 

@@ -47,7 +47,7 @@ it('each part of a change gets its own first warning', async () => {
 
 it('a sync holds a change back that was published and reverted by hand, until a sync has published without it', async () => {
   await world.publish([SECOND, OTHER]);
-  await world.publish([FIRST], { allowRemoval: true });
+  await world.publish([FIRST], { allowAnyLoss: true });
   expect((await world.sync([SECOND, OTHER])).withheld).toContain('has rolled back');
 
   await world.sync([THIRD]);

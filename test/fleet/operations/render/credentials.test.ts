@@ -109,7 +109,7 @@ it.each(['live', 'snapshot'])('a plan for %s facts reads no Secret, and names wh
   const reader = () => world.fleet({ signer: undefined, cluster: () => ({ ...prod.client, get }) });
   const seen = [];
   for (const manifests of [[reading('one')], [reading('one')], [policy('a')], [policy('a')], [policy('a')]]) {
-    const request = { ...(await build(manifests)), allowRemoval: true, forgets: true };
+    const request = { ...(await build(manifests)), allowAnyLoss: true, forgets: true };
     const [planned] = (await syncFleet(reader(), { ...request, isDryRun: true })).clusters;
     const [done] = (await syncFleet(world.fleet(), request)).clusters;
     expect(planned.failure).toBeUndefined();
@@ -137,7 +137,7 @@ describe.each(['live', 'snapshot'])('the files of an export, with %s facts,', (f
       readFile: async (path) => files.get(path),
       writeFile: async (...file) => files.set(...file),
     });
-    const request = { ...(await build(manifests)), allowRemoval: true, out: 'out', ...more };
+    const request = { ...(await build(manifests)), allowAnyLoss: true, out: 'out', ...more };
     const [{ failure, waiting }] = (await syncFleet(fleet, request)).clusters;
     const objects = parseAllDocuments(files.get('out/prod/facts.yaml')).flatMap((one) => one.toJS() ?? []);
     return {

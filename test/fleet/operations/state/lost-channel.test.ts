@@ -34,5 +34,5 @@ it('a sync for a new cluster does not make the lost channel either', async () =>
   const world = await afterLoss();
   world.project.clusters.other = { channel: 'late', labels: { new: 'yes' } };
 
-  await expect(world.sync([policy('new')], { only: ['other'], keepsChannels: true })).rejects.toThrow(STEPS);
+  await expect(world.sync([policy('new')], { only: ['other'], noPublish: true })).rejects.toThrow(STEPS);
 });

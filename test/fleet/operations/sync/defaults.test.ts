@@ -74,7 +74,7 @@ it('a plain sync switches an existing cluster, and says so once', async () => {
 });
 
 it.each([
-  ['--no-publish', { keepsChannels: true }],
+  ['--no-publish', { noPublish: true }],
   ['--rotate', { rotates: true }],
 ])('a sync with %s does not start the switch, but obeys a written setting', async (_, flags) => {
   const world = await worldWithoutDefaults();
@@ -91,7 +91,7 @@ it('a sync with --no-publish keeps the defaults that a plain one has given', asy
   const world = await worldWithoutDefaults();
   await world.sync(RULES);
 
-  await world.sync(RULES, { keepsChannels: true });
+  await world.sync(RULES, { noPublish: true });
 
   expect(await inOutage(world)).toEqual(['admitted', 'refused']);
 });
@@ -107,7 +107,7 @@ it('a sync that meets an outage delivers its policies, and postpones the switch'
   expect(await inOutage(world)).toEqual(['admitted', 'admitted']);
 
   world.app = app;
-  await world.sync(rules, { keepsChannels: true });
+  await world.sync(rules, { noPublish: true });
   expect(await inOutage(world)).toEqual(['admitted', 'admitted']);
   expect(codesOf(await syncProd(world, rules))).toContain('new-defaults');
   expect(await inOutage(world)).toEqual(['admitted', 'refused']);

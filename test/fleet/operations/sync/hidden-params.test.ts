@@ -16,7 +16,7 @@ const param = (name, forbidden = name, namespace = 'default') =>
 
 const BY_LABEL = reading({ namespace: 'default', selector: SELECTOR });
 const LOSS = 'prod would lose the param ConfigMap default/one of binding names';
-const PLAIN = { allowRemoval: false, allowDeletion: true };
+const PLAIN = { allowAnyLoss: false, allowDeletion: true };
 
 /** The cluster has the param `one`, and gets snapshots. */
 async function worldWith(manifests) {

@@ -171,7 +171,7 @@ it.each([
   const [limit, binding] = needing(LIMITS, row.selector);
   const changed = [limit, { ...binding, metadata: { name: row.name } }];
 
-  await expect(world.sync([MAPS, changed], { allowRemoval: true })).rejects.toThrow(REFUSES);
+  await expect(world.sync([MAPS, changed], { allowAnyLoss: true })).rejects.toThrow(REFUSES);
 });
 
 it('a new opt-in is new even if a mutating binding has its name', async () => {
@@ -284,7 +284,7 @@ it('a change of channel stops a sync, and only warns with --no-publish', async (
   world.project.clusters.prod.channel = 'lab';
 
   await expect(world.sync([MAPS])).rejects.toThrow(REFUSES);
-  expect(refusalsOf(await world.sync([MAPS], { keepsChannels: true }))).toHaveLength(1);
+  expect(refusalsOf(await world.sync([MAPS], { noPublish: true }))).toHaveLength(1);
 });
 
 it('a mutation without its definition stops a sync only for a cluster that fails closed, or begins to', async () => {
@@ -346,7 +346,7 @@ it.each([
 ])('a rename of %s does not stop a sync', async (_, manifests, policyName) => {
   const world = await worldWith([MAPS, manifests], {}, { allowFailing: true });
 
-  const result = await world.sync([MAPS, renamed(manifests, policyName, 'other')], { allowRemoval: true });
+  const result = await world.sync([MAPS, renamed(manifests, policyName, 'other')], { allowAnyLoss: true });
 
   expect([result.moves[0].isUnchanged, refusalsOf(result)]).toEqual([false, []]);
 });
@@ -361,7 +361,7 @@ it.each([
 ])('what takes the place of %s that was failing is new', async (_, before, after) => {
   const world = await worldWith([MAPS, before], {}, { allowFailing: true });
 
-  await expect(world.sync([MAPS, renamed(after, 'other', 'other')], { allowRemoval: true })).rejects.toThrow(REFUSES);
+  await expect(world.sync([MAPS, renamed(after, 'other', 'other')], { allowAnyLoss: true })).rejects.toThrow(REFUSES);
 });
 
 it.each([

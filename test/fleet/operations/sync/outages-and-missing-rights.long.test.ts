@@ -179,7 +179,7 @@ describe('a change in two stages', () => {
     ]);
     await fleet.deliver();
     expect((await fleet.status()).state).toBe('pending');
-    expect((await fleet.sync(manifests, { keepsChannels: true })).waiting).toBeUndefined();
+    expect((await fleet.sync(manifests, { noPublish: true })).waiting).toBeUndefined();
     await fleet.deliver();
     expect([(await fleet.status()).state, await fleet.textOf('WAITING')]).toEqual(['enforcing', undefined]);
   });

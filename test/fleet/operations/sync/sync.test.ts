@@ -59,7 +59,7 @@ it('a run that is killed at any write leaves the cluster protected, and the next
 }, async () => {
   const [first, second] = [
     await build([policy('old', NOT_BAD, NATIVE)]),
-    { ...(await build(EVERYTHING)), allowRemoval: true },
+    { ...(await build(EVERYTHING)), allowAnyLoss: true },
   ];
   const ends = new Set();
   for (let [limit, isKilled] = [0, true]; isKilled; limit++) {
@@ -187,7 +187,7 @@ describe('groups', () => {
   it('refuse a selector that takes the last cluster from a binding', async () => {
     await world.sync([MAPS]);
     const mistyped = [policy('maps', NOT_BAD, { clusters: 'env=prd' })];
-    await expect(world.sync(mistyped, { allowRemoval: false })).rejects.toThrow('would apply to no cluster');
+    await expect(world.sync(mistyped, { allowAnyLoss: false })).rejects.toThrow('would apply to no cluster');
     expect(await verdicts()).toEqual(['denied', 'denied']);
     expect((await world.sync(mistyped)).warnings).toEqual([
       'binding maps: `env=prd` selects no cluster',
