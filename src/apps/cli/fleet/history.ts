@@ -36,25 +36,53 @@ export const history: Verb = defineVerb({
   },
 });
 
-const TITLES = ['REVISION', 'AGE', 'BUNDLE', 'AUTHOR', 'COMMIT', 'WHAT'];
+const TITLES = ['REVISION', 'AGE', 'DATE (UTC)', 'BUNDLE', 'AUTHOR', 'COMMIT', 'WHAT'];
 
 /** The stored changes that the names of the policies replace. */
 const OF_A_POLICY = /^(?:. (?:(?:Validating|Mutating)AdmissionPolicy|Help |Severity and category )|and \d+ more$)/;
 
 /** A revision is one line, so that `grep <policy>` finds its number. A suspension does not have a number. */
 function rowsOf(entry: HistoryEntry | UnreadableRevision, now: number): readonly (readonly string[])[] {
-  if ('problem' in entry) return [[String(entry.revision), '-', '-', '-', '-', entry.problem]];
+  if ('problem' in entry) return [[String(entry.revision), '-', '-', '-', '-', '-', entry.problem]];
 
   const { revision, createdAt, digest, reason = '', author = '-', commit = '-' } = entry;
   const { policies, changes = [], suspensions = [] } = entry;
   const changed = policies ? [...policies, ...changes.filter((change) => !OF_A_POLICY.test(change))] : changes;
-  const what = [reason, changed.join(', ')].filter((text) => text !== '').join(': ');
+  const what = [`${reason}${trialText(entry)}`, changed.join(', ')].filter((text) => text !== '').join(': ');
 
   const suspensionRows = suspensions
     .toSorted((a, b) => order(b.since, a.since))
-    .map(({ author = '-', ...rest }) => ['-', age(rest.since, now), '-', author, '-', describeSuspension(rest, now)]);
+    .map(({ author = '-', ...rest }) => [
+      '-',
+      age(rest.since, now),
+      dateText(rest.since),
+      '-',
+      author,
+      '-',
+      describeSuspension(rest, now),
+    ]);
   return [
     ...suspensionRows,
-    [String(revision), age(createdAt, now), shortDigest(digest), author, shortCommit(commit), what],
+    [
+      String(revision),
+      age(createdAt, now),
+      dateText(createdAt),
+      shortDigest(digest),
+      author,
+      shortCommit(commit),
+      what,
+    ],
   ];
+}
+
+/** `2027-01-08 09:00`. The first store format did not always have a time. */
+function dateText(time: string): string {
+  return Number.isNaN(Date.parse(time)) ? '-' : new Date(time).toISOString().slice(0, 16).replace('T', ' ');
+}
+
+/** Says where a revision's trial runs. Empty without one. */
+function trialText({ candidate }: HistoryEntry): string {
+  if (!candidate) return '';
+  if (candidate.shadow) return ' (shadow in all clusters)';
+  return ` (canary in ${candidate.clusters?.join(', ') ?? `${candidate.percent ?? 0}% of the clusters`})`;
 }

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { writeConnectionFiles } from '#apps/cli/connect/write-files.ts';
 import { runMove } from '#apps/cli/fleet/run-move.ts';
 import { fleetStatus, makeMove, readHistory, rotateToken } from '#fleet/operations';
+import { moveChannel, readChannel } from '#runtime/bundle';
 import { createWorld } from '../../../fleet/operations/world.ts';
 import { testIo } from '../../../support/fake-io.ts';
 import {
@@ -127,6 +128,21 @@ describe('history', () => {
     await publish(many);
 
     expect((await run('history', '--limit', '1')).out).toMatch(/^2 .*\+ policy-1000, .*\+ policy-1119, - strict\n$/m);
+  });
+
+  it("has each revision's date, and the clusters of a canary", async () => {
+    const { run, store } = await recordingProject(POLICIES);
+    const found = await readChannel(store, 'stable');
+    const { digest } = found.channel;
+    await moveChannel(
+      store,
+      'stable',
+      found,
+      { digest, candidate: { digest, clusters: ['dev'] } },
+      '2027-01-08T09:30:00Z',
+    );
+
+    expect((await run('history')).out).toMatch(/^2 .* 2027-01-08 09:30 .*\(canary in dev\).*\n1 .* 2027-01-08 09:00 /m);
   });
 
   it('names the policy whose binding, param, exception or canary has changed', async () => {
