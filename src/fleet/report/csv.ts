@@ -56,6 +56,24 @@ export function violationTable({ objects }: Summary): Table {
   };
 }
 
+/** The rows of `violationTable`, and then one for each workload that a policy has patched in a cluster. */
+export function violationAndPatchTable(summary: Summary): Table {
+  const violations = violationTable(summary);
+  const head = [...violations.head, 'workload', 'revisions', 'paths'];
+
+  const patches = summary.patches.workloads.map(({ revisions, paths, count, ...named }) => {
+    const cells: Readonly<Record<string, string | undefined>> = {
+      ...named,
+      action: named.exception === undefined ? 'Patched' : 'Excepted',
+      count: String(count),
+      revisions: revisions.join(' '),
+      paths: paths.join(' '),
+    };
+    return head.map((column) => cells[column] ?? '');
+  });
+  return { head, rows: [...violations.rows.map((row) => head.map((_, column) => row[column] ?? '')), ...patches] };
+}
+
 /** One row for each finding of the audits. */
 export function findingTable(findings: readonly StandingRow[]): Table {
   return {

@@ -25,7 +25,7 @@ export interface BatchMerger {
  * earliest.
  *
  * Without it, violations lose their revision, workload and `deniedByError`, so that a day has one for each object and
- * message. The Jobs of a CronJob count together too, and equal patches of all days and revisions are one.
+ * message. The Jobs of a CronJob count together too, and equal patches of all days are one.
  */
 export function createBatchMerger(
   isDetailed = false,
@@ -65,7 +65,7 @@ export function createBatchMerger(
   };
 
   const addPatch = (patch: PatchRecord): void => {
-    const counted = isDetailed ? patch : { ...patch, time: '', revision: 0 };
+    const counted = isDetailed ? patch : { ...patch, time: '' };
     const key = patchIdentity(counted);
     const known = patches.get(key);
     patches.set(key, known ? joinRecords(known, patch) : patch);

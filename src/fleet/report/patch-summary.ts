@@ -7,7 +7,10 @@ export interface WorkloadPatches extends Pick<PatchRecord, 'policy' | 'namespace
   readonly cluster: string;
   /** `Deployment/web`, or for an object without a controller its resource and name: `configmaps/settings`. */
   readonly workload: string;
+  /** The revisions of the cluster's channel that answered, in rising order. Records before store format 8 have none. */
+  readonly revisions: readonly number[];
   /** RFC 3339. */
+  readonly first: string;
   readonly last: string;
 }
 
@@ -44,6 +47,8 @@ export function patchSummaryOf(records: readonly (PatchRecord & { cluster: strin
       policy,
       ...(exception !== undefined && { exception }),
       paths,
+      revisions: [...new Set(group.flatMap(({ revision }) => revision ?? []))].sort((a, b) => a - b),
+      first: group.map(({ time }) => time).sort()[0] ?? newest.time,
       last,
       count: requestsIn(group),
     };

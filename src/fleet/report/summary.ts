@@ -87,7 +87,7 @@ export const ACTIONS: readonly Violation['action'][] = ['Deny', 'Warn', 'Audit',
 /** `isKept` filters the violations and patches. What is unused or unmatched is still judged by all of them. */
 export function summaryOf(
   clusters: readonly ClusterViolations[],
-  isKept: (record: Pick<ObjectViolation, 'cluster' | 'namespace'>) => boolean = () => true,
+  isKept: (record: Pick<ObjectViolation, 'cluster' | 'namespace' | 'policy'>) => boolean = () => true,
 ): Summary {
   const batches = clusters.map(({ batch }) => batch);
   const objects = clusters.flatMap(({ cluster, batch, exceptions = [] }) =>

@@ -13,18 +13,17 @@ import {
   standingRows,
   standingSection,
 } from '#fleet/report';
-import { csvText, findingTable, violationTable } from '#fleet/report/store.ts';
+import { csvText, findingTable, violationAndPatchTable, violationTable } from '#fleet/report/store.ts';
 import { violationsAsOpenReports } from './open-reports.ts';
-import { periodText } from './period.ts';
+import { periodText, type ReportPeriod } from './period.ts';
 import { printRequests } from './requests-text.ts';
 import { standingText } from './standing-text.ts';
 
-/** All that a report says, after `--namespace` and `--owner`. */
+/** All that a report says, after `--namespace`, `--owner` and `--policy`. */
 export interface Report {
   /** Milliseconds since the epoch. */
   readonly now: number;
-  /** The first and the last day, in UTC: `2027-01-08`. */
-  readonly days: { readonly from: string; readonly to: string };
+  readonly days: ReportPeriod['days'];
   /** The summary of the recorded requests. It is empty unless `hasRequests`. */
   readonly summary: Summary;
   readonly hasRequests: boolean;
@@ -36,6 +35,8 @@ export interface Report {
   /** What is known of each policy, by its name. Empty unless a cluster is audited, or the format has `needsInfos`. */
   readonly infos: ReadonlyMap<string, PolicyInfo>;
   readonly isFiltered: boolean;
+  /** With `--policy`: the text lists all patched workloads, and the CSV has them too. */
+  readonly isOfPolicies: boolean;
   /** The list of exemptions, for a page that is not filtered. */
   readonly exemptions?: ExemptionList | undefined;
   /** A format with one table should have the findings of the audits, and not the violations of requests. */
@@ -91,9 +92,12 @@ export function nativeNote({ validate, mutate }: NativePolicies): string {
   return notes.filter(Boolean).join(' ');
 }
 
-function printText({ summary, hasRequests, days, standing, audits, isFiltered, now }: Report, io: Io): void {
+function printText(
+  { summary, hasRequests, days, standing, audits, isFiltered, isOfPolicies, now }: Report,
+  io: Io,
+): void {
   const period = periodText(days);
-  if (hasRequests) printRequests(summary, period, io);
+  if (hasRequests) printRequests(summary, period, isOfPolicies, io);
   else io.out(`${period}: no request is recorded (POSTERN_VIOLATIONS)\n`);
   if (standing) io.out(`\n${standingText(standing, isFiltered ? standingRows(audits) : [], now)}`);
 }
@@ -109,8 +113,9 @@ function printJson({ summary, days, native, standing, audits }: Report, io: Io):
   io.out(`${JSON.stringify(whole, null, 2)}\n`);
 }
 
-function printCsv({ summary, audits, wantsFindings, isForExcel }: Report, io: Io): void {
-  io.out(csvText(wantsFindings ? findingTable(standingRows(audits)) : violationTable(summary), isForExcel));
+function printCsv({ summary, audits, wantsFindings, isOfPolicies, isForExcel }: Report, io: Io): void {
+  const requestTable = isOfPolicies ? violationAndPatchTable : violationTable;
+  io.out(csvText(wantsFindings ? findingTable(standingRows(audits)) : requestTable(summary), isForExcel));
 }
 
 function printPage({ summary, days, native, standing, audits, exemptions, now }: Report, io: Io): void {

@@ -15,6 +15,7 @@ import { nativeNote, REPORT_FORMATS, reportFormat } from './formats.ts';
 import { EXEMPTION_FORMATS, listExemptions } from './list-exemptions.ts';
 import { requireOwners, unknownNamespaces } from './mistyped-filters.ts';
 import { periodText, readReportPeriod } from './period.ts';
+import { auditOfPolicies, notesOnPatches, unknownPolicies } from './policy-filter.ts';
 import { policyInfos } from './policy-infos.ts';
 import { rollUp, rollupAdvice } from './roll-up.ts';
 
@@ -38,7 +39,15 @@ export const report: Verb = defineVerb({
       many: true,
       help: 'only the namespaces of this owner, in audited clusters; can be repeated',
     },
-    since: { value: 'time', help: 'how far to go back, or the first day in UTC: 30d, 12h, 2027-01-01; default 7d' },
+    policy: {
+      value: 'name',
+      many: true,
+      help: 'only this policy, with all workloads that it patched; can be repeated',
+    },
+    since: {
+      value: 'time',
+      help: 'how far to go back, or the start in UTC: 30d, 5m, 2027-01-01, 2027-01-01T09:30Z; default 7d',
+    },
     until: { value: 'date', help: 'the last day in UTC, like 2027-01-31; default today' },
     output: {
       short: 'o',
@@ -55,10 +64,11 @@ export const report: Verb = defineVerb({
       help: 'with --roll-up: write nothing, and say whether one is due; if not, the standard output is empty',
     },
   },
-  usualFlags: ['cluster', 'namespace', 'owner', 'since', 'until', 'exemptions', 'output', 'project'],
+  usualFlags: ['cluster', 'namespace', 'owner', 'policy', 'since', 'until', 'exemptions', 'output', 'project'],
   examples: [
     ['postern report', 'who breaks the rules?'],
     ['postern report --owner checkout', 'what does this team have to fix?'],
+    ['postern report --policy mirror --since 2027-01-04T09:30Z', 'what has this policy patched since then?'],
     ['postern report --exemptions -o csv > exemptions.csv', 'who is exempt from what?'],
     ['postern report --since 2027-01-04 --until 2027-01-04', 'one day'],
     ['postern report --since 30d -o html > report.html', 'a page with charts'],
@@ -84,14 +94,17 @@ export const report: Verb = defineVerb({
     if (args.given('exemptions') && output !== 'html')
       return listExemptions(store, { period, project, output, isForExcel }, io);
 
-    const found = await readViolations(store, period);
+    // Records are read by the hour. One of them counts if its last request is in the period.
+    const start = new Date(since).toISOString();
+    const found = await readViolations(store, { ...period, isKept: ({ time, last = time }) => last >= start });
+    const policies = args.texts('policy');
     const native = await nativePolicies(store, names, { project, now: io.now });
     const format = reportFormat(output);
     const note = nativeNote(native);
     if (note !== '') (format.includesNotes ? io.out : io.err)(`${wrap(note).join('\n')}\n\n`);
     const filter = { namespaces: args.texts('namespace'), owners: args.texts('owner') };
     const audits = (await readAudits(store, names, now, io.progress, project.clusters)).map((one) =>
-      selected(one, filter),
+      selected(auditOfPolicies(one, policies), filter),
     );
     const isAudited = audits.some(({ state }) => state !== 'off');
     if (args.given('findings') && !isAudited)
@@ -102,13 +115,17 @@ export const report: Verb = defineVerb({
       );
     requireOwners(filter.owners, audits);
     const byName = new Map(audits.map((one) => [one.cluster, one]));
-    const summary = summaryOf(found, ({ cluster, namespace = '' }) =>
-      (byName.get(cluster) ?? selected({ cluster, state: 'off' }, filter)).isKept(namespace),
+    const summary = summaryOf(
+      found,
+      ({ cluster, namespace = '', policy }) =>
+        (policies.length === 0 || policies.includes(policy)) &&
+        (byName.get(cluster) ?? selected({ cluster, state: 'off' }, filter)).isKept(namespace),
     );
+    for (const line of unknownPolicies(policies, found)) io.err(line);
     for (const line of unknownNamespaces(filter.namespaces, audits, summary)) io.err(line);
     const infos = isAudited || format.needsInfos ? await policyInfos(project, io) : new Map();
     const standing = isAudited ? standingOf(audits, infos, days.from, days.to) : undefined;
-    const isFiltered = filter.namespaces.length + filter.owners.length > 0;
+    const isFiltered = filter.namespaces.length + filter.owners.length + policies.length > 0;
     // A page for one team must not show the exemptions of the others.
     const hasList = output === 'html' && !isFiltered;
     const exemptions = hasList ? exemptionList(await readExemptions(store, names, now, declared), found) : undefined;
@@ -126,12 +143,15 @@ export const report: Verb = defineVerb({
         standing,
         infos,
         isFiltered,
+        isOfPolicies: policies.length > 0,
         exemptions,
         wantsFindings,
         isForExcel,
       },
       io,
     );
+    for (const line of notesOnPatches(policies, found, audits))
+      (format.includesNotes ? io.out : io.err)(`\n${wrap(line).join('\n')}\n`);
     if (args.given('exemptions') && exemptions?.unknown.length) return 3;
 
     const isUndecided = audits.some(({ findings }) =>
@@ -157,8 +177,8 @@ function adviseOnRecords({ keepRecords }: Project): string {
     : 'the function keeps violations if POSTERN_VIOLATIONS is true';
 }
 
-const NOT_FOR_ROLLUPS = ['prune', 'until', 'namespace', 'owner', 'output', 'exemptions'] as const;
-const NOT_FOR_EXEMPTIONS = ['prune', 'namespace', 'owner', 'findings'] as const;
+const NOT_FOR_ROLLUPS = ['prune', 'until', 'namespace', 'owner', 'policy', 'output', 'exemptions'] as const;
+const NOT_FOR_EXEMPTIONS = ['prune', 'namespace', 'owner', 'policy', 'findings'] as const;
 
 type CheckedFlag = 'roll-up' | 'dry-run' | 'excel' | (typeof NOT_FOR_ROLLUPS | typeof NOT_FOR_EXEMPTIONS)[number];
 
@@ -166,6 +186,7 @@ type CheckedFlag = 'roll-up' | 'dry-run' | 'excel' | (typeof NOT_FOR_ROLLUPS | t
 function refuseMixedFlags(args: Arguments<CheckedFlag>): void {
   if (args.given('dry-run') && !args.given('roll-up')) throw new InputError('--dry-run is only for --roll-up');
   if (args.given('prune') && args.given('until')) throw new InputError('give only one of --prune and --until');
+  if (args.given('prune') && args.given('policy')) throw new InputError('give only one of --prune and --policy');
 
   const other = NOT_FOR_ROLLUPS.find((flag) => args.given(flag));
   if (args.given('roll-up') && other) throw new InputError(`give only one of --roll-up and --${other}`);

@@ -1,7 +1,7 @@
 /** The violations and patches of requests for a terminal. */
 
-import { type Io, oneLine, table, wrap } from '#authoring/output';
-import { plural } from '#engine/values';
+import { type Io, oneLine, someOf, table, wrap } from '#authoring/output';
+import { groupsOf, plural } from '#engine/values';
 import {
   countExceptedApart,
   type PatchSummary,
@@ -16,8 +16,8 @@ import {
 const MOST_ROWS = 15;
 const MOST_OBJECTS = 5;
 
-/** `period` is like `2027-01-01 to 2027-01-08 (UTC)`. */
-export function printRequests(summary: Summary, period: string, io: Io): void {
+/** `period` is like `2027-01-01 to 2027-01-08 (UTC)`. With `listsAllPatched`, the list of patched workloads is not cut. */
+export function printRequests(summary: Summary, period: string, listsAllPatched: boolean, io: Io): void {
   const { clusters, reviews, dropped, unreadable, unmatched } = summary;
   const { policies, byNamespace, byCluster, byDay } = countExceptedApart(summary);
   io.out(`${period}: ${plural(reviews, 'webhook call')} in ${plural(clusters.length, 'cluster')}\n`);
@@ -29,7 +29,7 @@ export function printRequests(summary: Summary, period: string, io: Io): void {
     printCounts('DAY', byDay, io);
   }
   printDenied(summary, io);
-  printPatches(summary.patches, clusters.length > 1, io);
+  printPatches(summary.patches, listsAllPatched, io);
 
   const warned = warningPolicies(summary);
   if (warned.length > 0) io.out('\nif they denied, these policies would also hit:\n');
@@ -75,19 +75,27 @@ function printDenied({ objects }: Summary, io: Io): void {
   if (denials.length > MOST_ROWS) io.out(`  and ${denials.length - MOST_ROWS} more\n`);
 }
 
-function printPatches({ policies, workloads, dropped }: PatchSummary, hasSeveralClusters: boolean, io: Io): void {
+function printPatches({ policies, workloads, dropped }: PatchSummary, listsAll: boolean, io: Io): void {
   const byPolicy = policies.map((one) => [one.name, ...[one.patched, one.excepted, one.workloads].map(String)]);
   printTable(['MUTATION', 'PATCHED', 'EXCEPTED', 'WORKLOADS'], byPolicy, io);
 
-  const byWorkload = workloads
-    .filter(({ exception }) => exception === undefined)
-    .map(({ cluster, namespace = '(none)', workload, policy, count }) => [
-      workload,
-      hasSeveralClusters ? `${cluster}: ${namespace}` : namespace,
-      policy,
-      String(count),
-    ]);
-  printTable(['WORKLOAD', 'NAMESPACE', 'MUTATION', 'PATCHED'], byWorkload, io);
+  // Clusters of different channels count their revisions apart, so only those with the same revisions share a row.
+  const groups = groupsOf(
+    workloads.filter(({ exception }) => exception === undefined),
+    ({ workload, namespace, policy, revisions }) => JSON.stringify([workload, namespace, policy, revisions]),
+  );
+  const shown = listsAll ? groups : groups.slice(0, MOST_ROWS);
+  const rows = shown.map((group) => {
+    const { workload, namespace = '(none)', policy, revisions } = group[0];
+    const count = group.reduce((sum, row) => sum + row.count, 0);
+    const clusters = group.map(({ cluster }) => cluster).sort();
+    const where = listsAll ? clusters.join(', ') : someOf(clusters, 'clusters');
+    return [workload, namespace, policy, String(count), revisions.join(', ') || '-', where];
+  });
+  const head = ['WORKLOAD', 'NAMESPACE', 'MUTATION', 'PATCHED', 'REVISIONS', 'CLUSTERS'];
+  if (rows.length > 0) io.out(`\n${table([head, ...rows], Number.POSITIVE_INFINITY)}`);
+  if (groups.length > rows.length)
+    io.out(`and ${groups.length - rows.length} more: --policy lists all of a mutation\n`);
 
   if (dropped > 0) io.out(`\npatches that did not fit into the store: ${dropped}\n`);
 }

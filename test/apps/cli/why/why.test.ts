@@ -89,7 +89,7 @@ it('the report has the denied objects and the patches', async () => {
   const { out } = await run('report');
   expect(out).toContain('  prod: pods shop/web-5d8f7c9b6d-x2k9z, 1 time, last on 2027-01-08\n    tags: write a tag\n');
   expect(out).toMatch(/^MUTATION +PATCHED +EXCEPTED +WORKLOADS\ndefaults +3 +1 +2$/m);
-  expect(out).toMatch(/^Deployment\/web +prod: shop +defaults +2$/m);
+  expect(out).toMatch(/^Deployment\/web +shop +defaults +2 +1 +prod$/m);
   expect((await run('report', '-o', 'html')).out).toContain('<td>/metadata/annotations<small>defaults</small></td>');
   expect(JSON.parse((await run('report', '-o', 'json', '-n', 'blog')).out).patches.workloads).toEqual([]);
 });
