@@ -1,13 +1,13 @@
 /** The operation of `postern diff`: which objects two sets of policies judge differently. */
 
-import { type ExitCode, type Io, markdownCell, oneLine, paint, patchLines, wrap } from '#authoring/output';
-import { boundRules } from '#authoring/simulate';
-import { resourceCovers } from '#engine/kubernetes';
+import { type ExitCode, type Io, markdownCell, oneLine, paint, patchLines, someOf, wrap } from '#authoring/output';
 import { plural } from '#engine/values';
 import { isSecret } from '#runtime/facts';
 import { assumptionNote } from './judge/assumed-namespace.ts';
 import { type JudgePolicies, setupFor } from './judge/judge.ts';
 import { judgeBoth } from './judge/judge-both.ts';
+import { hasSecretParam, type PatchChange } from './judge/patch-changes.ts';
+import { patchLineOf, patchRows } from './reports/patch-rows.ts';
 import { json, skippedRow } from './reports/reports.ts';
 import { nameWithPlace, skippedCount, skippedText } from './reports/text-report.ts';
 import {
@@ -29,6 +29,7 @@ import type { Targets } from './targets.ts';
 interface ChangedAnswer {
   readonly was: Judged;
   readonly now: Judged;
+  readonly patchChanges: readonly PatchChange[];
 }
 
 export interface SetComparison {
@@ -56,14 +57,18 @@ export async function comparePolicySets(
 
   for await (const subject of targets.subjects()) {
     io.progress(`compared ${count} objects`);
-    const { was, now } = await judge(subject);
+    const { was, now, patchChanges } = await judge(subject);
     if (isSkipped(now)) skips.push(now);
     else if (isSkipped(was)) skips.push(was);
     else {
       count++;
       assumptions.add(was.assumedNamespace ? was : now);
       if (answerLines(was).join('\n') !== answerLines(now).join('\n'))
-        changes.push({ was: reportable(was, subject, before), now: reportable(now, subject, after) });
+        changes.push({
+          was: reportable(was, subject, before),
+          now: reportable(now, subject, after),
+          patchChanges: patchChanges(),
+        });
       else if (resultStatus(now) === 'unchecked') skips.push(asUnchecked(now));
     }
   }
@@ -89,35 +94,58 @@ function reportable(judged: Judged, subject: ObjectToJudge | SkippedInput, polic
 
   const hidden = reportCopy(judged, policies);
   if (isSkipped(hidden) || isSkipped(subject)) return judged;
-  return canCopySecret(subject, policies) ? hidden : { ...judged, dependentPatches: hidden.dependentPatches ?? [] };
+  const canCopySecret = isSecret(subject.object) || hasSecretParam(policies.compiled, subject.resource);
+  return canCopySecret ? hidden : { ...judged, dependentPatches: hidden.dependentPatches ?? [] };
 }
 
-/**
- * Whether an object's patch can have a value of a Secret: the object is one, or a mutation for its resource has one as
- * its param. That then holds for the whole patch, because a later mutation can copy the value to another field.
- * Look-ups do not count, since they cannot read Secrets.
- */
-function canCopySecret({ object, resource }: ObjectToJudge, { compiled }: JudgePolicies): boolean {
-  const mutating = compiled.mutating.filter(({ paramKind }) => paramKind && isSecret(paramKind));
-  // API groups are not compared, because a rule can match an object through an equivalent resource of another group.
-  const resources = boundRules({ mutating }).flatMap((rule) => rule.resources ?? []);
-  return isSecret(object) || resources.some((entry) => resource === undefined || resourceCovers(entry, resource, ''));
+function verdictLines({ result, findings }: Judged): readonly string[] {
+  return [result, ...findings.map((finding) => `${finding.action}: ${formatFinding(finding)}`)];
 }
 
 /**
  * Formats what a set of policies says to an object: the verdict, the findings, its patch, and then the patches of its
  * dependents, such as a workload's Pods. Two answers count as different if these lines do.
  */
-function answerLines({ result, findings, patch, dependentPatches = [] }: Judged): readonly string[] {
+function answerLines(judged: Judged): readonly string[] {
+  const { patch, dependentPatches = [] } = judged;
   const linesOf = (operations: Judged['patch'] = []): readonly string[] =>
     patchLines(operations, { colours: false }, Number.POSITIVE_INFINITY);
 
   return [
-    result,
-    ...findings.map((finding) => `${finding.action}: ${formatFinding(finding)}`),
+    ...verdictLines(judged),
     ...linesOf(patch),
     ...dependentPatches.flatMap((patched) => linesOf(patched.patch).map((line) => `${patched.dependent}: ${line}`)),
   ];
+}
+
+/** An object with the lines of its two answers. */
+interface Sides {
+  readonly object: Judged;
+  readonly before: readonly string[];
+  readonly after: readonly string[];
+}
+
+/**
+ * Lists the objects whose verdict or findings change. Their patches are left to `patchGroups`, unless the values are not
+ * comparable, as when a mutation denies the object, and nothing else would show the change.
+ */
+function changedVerdicts({ changes }: SetComparison): readonly Sides[] {
+  return changes.flatMap(({ was, now, patchChanges }) => {
+    const [before, after] = [verdictLines(was), verdictLines(now)];
+    if (before.join('\n') !== after.join('\n')) return [{ object: now, before, after }];
+    return patchChanges.length > 0 ? [] : [{ object: now, before: answerLines(was), after: answerLines(now) }];
+  });
+}
+
+/** Lists the changed patches. Objects with the same change share a title. */
+function patchGroups(
+  { changes }: SetComparison,
+  nameOf: (judged: Judged) => string,
+): readonly { readonly title: string; readonly lines: readonly string[] }[] {
+  return patchRows(changes, ({ patchChanges }) => patchChanges.map(patchLineOf)).map(({ items, lines }) => {
+    const names = items.map(({ now }) => nameOf(now));
+    return { title: `${names.length > 1 ? `${names.length} objects: ` : ''}${someOf(names, 'objects')}`, lines };
+  });
 }
 
 function summary({ changes: { length }, count, skips }: SetComparison): string {
@@ -132,28 +160,40 @@ export const COMPARISON_REPORTS: Readonly<
   Record<'text' | 'markdown' | 'json', (comparison: SetComparison, io: Pick<Io, 'colours'>) => string>
 > = {
   text(comparison, io) {
-    const formatSide = (sign: string, colour: 'red' | 'green', judged: Judged): string =>
-      answerLines(judged)
+    const formatSide = (sign: string, colour: 'red' | 'green', lines: readonly string[]): string =>
+      lines
         .flatMap((text) => wrap(oneLine(text), 96))
         .map((line) => `${paint(io, colour, `${sign} ${line}`)}\n`)
         .join('');
-    const changes = comparison.changes.map(
-      ({ was, now }) => `${nameWithPlace(now)}\n${formatSide('-', 'red', was)}${formatSide('+', 'green', now)}`,
+    const verdicts = changedVerdicts(comparison).map(
+      ({ object, before, after }) =>
+        `${nameWithPlace(object)}\n${formatSide('-', 'red', before)}${formatSide('+', 'green', after)}`,
     );
-    return `${changes.join('')}${skippedText(comparison.skips, io)}${summary(comparison)}\n`;
+    const patches = patchGroups(comparison, nameWithPlace).map(
+      ({ title, lines }) =>
+        `${title}\n${lines.map((line) => `${paint(io, 'yellow', `~ ${oneLine(line)}`)}\n`).join('')}`,
+    );
+    return `${[...verdicts, ...patches].join('')}${skippedText(comparison.skips, io)}${summary(comparison)}\n`;
   },
   markdown(comparison) {
-    const changes = comparison.changes.map(({ was, now }) => [[now.name], answerLines(was), answerLines(now)]);
+    const changes = changedVerdicts(comparison).map(({ object, before, after }) => [[object.name], before, after]);
+    const patches = patchGroups(comparison, ({ name }) => name).map(({ title, lines }) => [[title], lines]);
     const skips = comparison.skips.map((skip) => [[nameWithPlace(skip)], [skip.reason]]);
 
     const changesTable = markdownTable(['object', 'before', 'after'], changes);
+    const patchesTable = markdownTable(['patched differently', 'before → after'], patches);
     const skipsTable = markdownTable(['skipped', 'reason'], skips);
-    return `**${summary(comparison)}**\n${changesTable}${skipsTable}`;
+    return `**${summary(comparison)}**\n${changesTable}${patchesTable}${skipsTable}`;
   },
   json: ({ changes, count, skips }) =>
     json({
       objects: count,
-      changes: changes.map(({ was, now }) => ({ object: now.name, before: answerLines(was), after: answerLines(now) })),
+      changes: changes.map(({ was, now, patchChanges }) => ({
+        object: now.name,
+        before: answerLines(was),
+        after: answerLines(now),
+        ...(patchChanges.length > 0 && { patchChanges }),
+      })),
       skipped: skips.map(skippedRow),
     }),
 };

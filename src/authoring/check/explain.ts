@@ -1,6 +1,6 @@
-/** `postern check --explain`: prints for each object what each policy did with it. */
+/** `postern check --explain`: prints for each object the answer, and then how the policies came to it. */
 
-import { type ExitCode, type Io, oneLine, paint, plainStory, storyLines } from '#authoring/output';
+import { type ExitCode, type Io, paint, plainStory, traceLines } from '#authoring/output';
 import { diffAsYaml, formatChange } from '#authoring/output/object-changes.ts';
 import { type Admission, explainerOf, notingOtherClusters, storyOf } from '#authoring/simulate';
 import type { Application } from '#compiler/explain';
@@ -10,19 +10,9 @@ import type { JudgedRequest } from './judge/context.ts';
 import { type JudgePolicies, judgeFor, judgeWithRequests, setupFor } from './judge/judge.ts';
 import { compareReplay, comparisonLines, type Replay } from './replay.ts';
 import { createErrorNote } from './reports/error-note.ts';
+import { answerLines } from './reports/explained-answer.ts';
 import { json, patchFields, skippedRow } from './reports/reports.ts';
-import { formatTitle } from './reports/text-report.ts';
-import {
-  exitCodeFor,
-  formatFinding,
-  isSkipped,
-  type Judged,
-  type ObjectResult,
-  type ResultStatus,
-  reportCopy,
-  resultStatus,
-  separateExcepted,
-} from './results.ts';
+import { exitCodeFor, isSkipped, type ObjectResult, type ResultStatus, reportCopy, resultStatus } from './results.ts';
 import { believingRealPods } from './stored/real-pods.ts';
 import type { Targets } from './targets.ts';
 
@@ -59,7 +49,7 @@ export async function explainObjects(
   if (format !== 'text' && format !== 'json') throw new InputError('--explain writes text or json');
 
   const engine = explainerOf(policies.compiled);
-  const judge = judgeFor(await setupFor(targets, policies), io.err, { engine });
+  const judge = judgeFor(await setupFor(targets, policies), io.err, { engine, findsExcepted: true });
   const tell = ({ answer, dependent, isRestart }: JudgedRequest): Story => {
     const admission = answer.kind === 'undecided' ? undefined : answer;
     const applications = admission ? notingOtherClusters(storyOf(engine, admission), policies.documents ?? []) : [];
@@ -102,35 +92,22 @@ export async function explainObjects(
   return exitCodeFor(statuses);
 }
 
-/** Lists what no policy's story shows. A story about an operator's Pod says neither its template nor that it is a guess. */
-function notesOutsideOfStories({ findings, notes = [] }: Judged): readonly string[] {
-  const ofFindings = findings.flatMap((finding) => {
-    const { policy, action, message, template } = finding;
-    if (template) return [formatFinding(finding)];
-    if (policy === '') return [message];
-    return action === 'NotChecked' ? [`${policy}: ${message}`] : [];
-  });
-  return [...ofFindings, ...notes];
-}
-
 function explanationLines(
   result: ObjectResult,
   stories: readonly Story[],
   isWhole: boolean,
   io: Io,
 ): readonly string[] {
-  const notes = isSkipped(result) ? [result.reason] : notesOutsideOfStories(result);
-  const lines = [formatTitle(separateExcepted(result), io), ...notes.map((note) => `  ${oneLine(note)}`)];
+  const traces = stories.flatMap(({ dependent, isRestart, applications, admission }) => {
+    const lines = [...traceLines(applications, isWhole, io), ...(admission ? changeLines(admission, io) : [])];
+    if (lines.length === 0) return [];
 
-  const sections = stories.flatMap(({ dependent, isRestart, applications, admission }) => {
     const headings: string[] = [];
     if (isRestart) headings.push('', paint(io, 'bold', '── A restart ──'));
     if (dependent) headings.push('', paint(io, 'bold', `── The ${dependent}s that it would create ──`));
-
-    const changes = admission ? changeLines(admission, io) : [];
-    return [...headings, ...storyLines(applications, isWhole, io), ...changes];
+    return [...headings, ...lines];
   });
-  return [...lines, ...sections];
+  return [...answerLines(result, stories, io), ...traces];
 }
 
 /**
@@ -149,7 +126,13 @@ function explanationRow(result: ObjectResult, stories: readonly Story[]): object
   return {
     ...(isSkipped(result)
       ? skippedRow(result)
-      : { object: result.name, result: result.result, notes: result.notes, ...patchFields(result) }),
+      : {
+          object: result.name,
+          result: result.result,
+          excepted: result.excepted,
+          notes: result.notes,
+          ...patchFields(result),
+        }),
     stories: stories.map(({ dependent, isRestart, applications }) => ({
       dependent,
       isRestart,

@@ -25,6 +25,7 @@ export { type JudgePolicies, judgeFor } from './judge/judge.ts';
 export { judgeAll } from './judge/judge-all.ts';
 export { judgeBoth } from './judge/judge-both.ts';
 export { MISSING_FACTS } from './judge/missing-facts.ts';
+export { distinctPatchChanges, type PatchChange } from './judge/patch-changes.ts';
 export {
   type LoggedReview,
   loggedLines,
@@ -40,6 +41,7 @@ export { readPolicies } from './read-policies.ts';
 export { withRegistries } from './registries.ts';
 export { checkCluster, FLEET_FORMATS, printFleetCheck } from './reports/fleet-report.ts';
 export { reportEntry } from './reports/open-reports.ts';
+export { type PatchLine, patchLineOf, patchRows } from './reports/patch-rows.ts';
 export { type PolicyClasses, policyClasses } from './reports/policy-classes.ts';
 export { printManifests } from './reports/print-manifests.ts';
 export { REPORTS } from './reports/reports.ts';

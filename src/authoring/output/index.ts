@@ -16,6 +16,6 @@ export { plainStory } from './plain-story.ts';
 export { allNamesHint, formatShortWarning } from './short-lists.ts';
 export { someOf } from './some-of.ts';
 export { expressionTitle } from './step-text.ts';
-export { storyLines } from './story-text.ts';
+export { hasEffect, storyLines, traceLines } from './story-text.ts';
 export { age, shortDigest, table } from './table.ts';
 export { version } from './version.ts';

@@ -35,12 +35,19 @@ export function storyLines(applications: readonly Application[], isWhole: boolea
   ];
 }
 
+/** The expressions of the policies that object or patch. With `isWhole`, also those of the others that evaluated any. */
+export function traceLines(applications: readonly Application[], isWhole: boolean, io: Style): readonly string[] {
+  const shown = applications.filter((one) => hasEffect(one) || (isWhole && isNews(one) && one.steps.length > 0));
+  return shown.flatMap((one) => ['', ...applicationLines(one, io)]);
+}
+
 /** Mutating policies can run a second time, which mostly changes nothing. */
 function isNews(application: Application): boolean {
   return application.pass !== 2 || hasEffect(application);
 }
 
-function hasEffect({ steps, decisions }: Application): boolean {
+/** Whether a policy has objected, or has changed the object. */
+export function hasEffect({ steps, decisions }: Application): boolean {
   return decisions.length > 0 || steps.some(({ patch = [] }) => patch.length > 0);
 }
 

@@ -54,7 +54,12 @@ it('text stays text in every writer', { timeout: 120_000 }, async () => {
     const judged: Judged = { name: text, subject: { object: {}, place }, result: 'denied', findings };
     const skips = [skipped('invalid', text, place), skipped('harmless', text, place)];
     const all = [judged, ...skips];
-    const comparison = { changes: [{ was: judged, now: judged }], count: 1, skips, exitCode: 1 } as const;
+    const comparison = {
+      changes: [{ was: judged, now: judged, patchChanges: [] }],
+      count: 1,
+      skips,
+      exitCode: 1,
+    } as const;
 
     const io = testIo();
     const reporter = textReporter(io);

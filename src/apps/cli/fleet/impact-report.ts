@@ -5,6 +5,7 @@ import { markdownCell, oneLine, someOf } from '#authoring/output';
 import { cutUtf8, groupsOf, plural } from '#engine/values';
 import { type ClusterImpact, rolesCommand } from '#fleet/operations';
 import { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences, omittedAuditsTexts } from '#fleet/report';
+import { impactPatchRows } from './impact-patches.ts';
 
 export interface Impact {
   /** The result in one sentence. If the impact on a cluster is unknown, the sentence names that cluster. */
@@ -17,6 +18,8 @@ export interface Impact {
 
 /** The most messages in one row of Markdown. Each cluster can have another message for the same workload. */
 const MOST_REASONS = 3;
+/** The same for the fields of a patch. */
+const MOST_FIELDS = 20;
 const MOST_GAPS = 10;
 const MAX_GAP_BYTES = 500;
 
@@ -39,13 +42,32 @@ export function impactOf(clusters: readonly ClusterImpact[]): Impact {
   };
 }
 
-export function impactText({ summary, workloads, clusters }: Impact): string {
+/** A row of the report: one workload, or all that have the same change of a patch. */
+interface ShownRow extends Omit<ImpactRow, 'kind' | 'namespace' | 'name'> {
+  readonly workloads: string;
+}
+
+function shownRow({ kind, namespace, name, ...row }: ImpactRow): ShownRow {
+  return { ...row, workloads: workloadText({ kind, namespace, name }) };
+}
+
+/** Lists the rows in the order of `EFFECT_WORDS`. A workload with another effect can also be among the patched ones. */
+function shownRows({ workloads, clusters }: Impact): readonly ShownRow[] {
+  const patched = impactPatchRows(workloads, clusters).map((row): ShownRow => ({ ...row, effect: 'patches' }));
+  return Object.keys(EFFECT_WORDS).flatMap((effect) =>
+    effect === 'patches' ? patched : workloads.filter((row) => row.effect === effect).map(shownRow),
+  );
+}
+
+export function impactText(impact: Impact): string {
+  const { summary, clusters } = impact;
   const lines = [
     `impact: ${summary}`,
-    ...impactLines(workloads),
+    ...rowLines(shownRows(impact)),
     ...gapLines(clusters).map((line) => `not checked in ${line}`),
     ...unjudgedLines(clusters),
     ...auditLines(clusters),
+    ...withoutValuesLines(impact),
     ...fixesFor(clusters),
   ];
   return lines.map((line) => `${oneLine(line)}\n`).join('');
@@ -53,17 +75,22 @@ export function impactText({ summary, workloads, clusters }: Impact): string {
 
 /** Each workload with its reasons, below the name of its effect. */
 export function impactLines(workloads: readonly ImpactRow[]): readonly string[] {
-  return groupsOf(workloads, ({ effect }) => effect).flatMap((group) => [
+  return rowLines(workloads.map(shownRow));
+}
+
+function rowLines(rows: readonly ShownRow[]): readonly string[] {
+  return groupsOf(rows, ({ effect }) => effect).flatMap((group) => [
     `${EFFECT_WORDS[group[0].effect]}:`,
     ...group.flatMap((row) => [
-      `  ${workloadText(row)}${row.owners.length > 0 ? ` of ${row.owners.join(', ')}` : ''} in ${someOf(row.clusters, 'clusters')}`,
+      `  ${row.workloads}${row.owners.length > 0 ? ` of ${someOf(row.owners, 'teams')}` : ''} in ${someOf(row.clusters, 'clusters')}`,
       ...row.reasons.map((reason) => `    ${reason}`),
     ]),
   ]);
 }
 
 /** Formats an impact as Markdown, with the rows that fit into `room` characters and a count of the others. */
-export function impactMarkdown({ summary, workloads, clusters }: Impact, room: number): string {
+export function impactMarkdown(impact: Impact, room: number): string {
+  const { summary, clusters } = impact;
   const gaps = gapLines(clusters);
   const notes = [
     ...gaps.slice(0, MOST_GAPS).map((line) => `not checked in ${markdownCell(cutUtf8(line, MAX_GAP_BYTES))}`),
@@ -72,26 +99,27 @@ export function impactMarkdown({ summary, workloads, clusters }: Impact, room: n
       .slice(0, MOST_GAPS)
       .map((line) => markdownCell(cutUtf8(line, MAX_GAP_BYTES))),
     ...auditLines(clusters),
+    ...withoutValuesLines(impact),
     ...fixesFor(clusters),
   ];
+  const rows = shownRows(impact);
   const head = `### Impact: ${markdownCell(summary)}\n\n${notes.map((line) => `- ${line}\n`).join('')}`;
-  if (workloads.length === 0) return `${head}\n`;
+  if (rows.length === 0) return `${head}\n`;
   const rest = (count: number): string => `\nAnd ${count} more: \`--output json\` has all.\n`;
   let text = `${head}\n| the change | workload | owner | clusters | why |\n|---|---|---|---|---|\n`;
-  for (const [index, workload] of workloads.entries()) {
-    const row = markdownRow(workload);
-    if (text.length + row.length + rest(workloads.length).length >= room)
-      return `${text}${rest(workloads.length - index)}\n`;
+  for (const [index, shown] of rows.entries()) {
+    const row = markdownRow(shown);
+    if (text.length + row.length + rest(rows.length).length >= room) return `${text}${rest(rows.length - index)}\n`;
     text += row;
   }
   return `${text}\n`;
 }
 
-function markdownRow(row: ImpactRow): string {
-  const { effect, owners, clusters, reasons } = row;
-  const more = reasons.length > MOST_REASONS ? [`and ${reasons.length - MOST_REASONS} more`] : [];
-  const why = [...reasons.slice(0, MOST_REASONS), ...more].map(markdownCell).join('<br>');
-  const cells = [EFFECT_WORDS[effect], workloadText(row), someOf(owners, 'teams'), someOf(clusters, 'clusters')];
+function markdownRow({ effect, workloads, owners, clusters, reasons }: ShownRow): string {
+  const most = effect === 'patches' ? MOST_FIELDS : MOST_REASONS;
+  const more = reasons.length > most ? [`and ${reasons.length - most} more`] : [];
+  const why = [...reasons.slice(0, most), ...more].map(markdownCell).join('<br>');
+  const cells = [EFFECT_WORDS[effect], workloads, someOf(owners, 'teams'), someOf(clusters, 'clusters')];
   return `| ${cells.map(markdownCell).join(' | ')} | ${why} |\n`;
 }
 
@@ -117,6 +145,18 @@ function auditLines(clusters: Impact['clusters']): readonly string[] {
   const what = clusters.some(({ source }) => source === 'inventory') ? 'inventory' : 'audit';
   return [
     `${someOf(names, 'clusters')}: from a stored ${what}, so objects that are newer than ${oldest.slice(0, 16)}Z can be missing`,
+  ];
+}
+
+/** Says in which clusters the changed patches have only their paths. */
+function withoutValuesLines({ workloads, clusters }: Impact): readonly string[] {
+  const patched = new Set(workloads.flatMap((row) => (row.effect === 'patches' ? row.clusters : [])));
+  const names = clusters
+    .filter(({ cluster, source }) => source === 'sender' && patched.has(cluster))
+    .map(({ cluster }) => cluster);
+  if (names.length === 0) return [];
+  return [
+    `${someOf(names, 'clusters')}: an audit stores no values, so the patches show only their paths. \`inventory: true\` gives the values`,
   ];
 }
 

@@ -19,6 +19,8 @@ import type { AdmitUsually } from './usual-admission.ts';
 export interface JudgeOptions {
   /** Replaces the engine that would be loaded from the policies, for example to trace it or to simulate an outage. */
   readonly engine?: Engine;
+  /** Finds `Judged.excepted` although `engine` is set. */
+  readonly findsExcepted?: true;
   /** Set if `engine` has other policies than the setup. These then tell which facts it lacks. */
   readonly enginePolicies?: CompiledPolicies;
   /** How messages say what to supply. By default they name the flags of `check`. */

@@ -8,13 +8,17 @@ import { combinePhases } from '#authoring/simulate';
 import { stringifyJson } from '#engine/values';
 import { isSkipped, type ObjectResult, type ObjectToJudge, type SkippedInput } from '../results.ts';
 import { believingRealPods } from '../stored/real-pods.ts';
+import type { JudgedRequest } from './context.ts';
 import { judgeFor, judgeWithRequests, type Setup } from './judge.ts';
+import { findPatchChanges, type PatchChange } from './patch-changes.ts';
 
 export interface BothResults {
   readonly was: ObjectResult;
   readonly now: ObjectResult;
   /** Where the two sets patch the object or its dependents differently, each as `<kind> <path>`. */
   readonly patched: readonly string[];
+  /** Finds the same with policies and values. If `after` is `withoutDetails`, the values are fit to be published. */
+  patchChanges(): readonly PatchChange[];
 }
 
 /**
@@ -43,7 +47,16 @@ export function judgeBoth(
     const correctedWas = correctBefore(subject, was.result);
     const correctedNow = correctAfter(subject, now.result);
     const isCausedByPatches = patched.length > 0 && hasNewFinding(was.result, now.result);
-    return { was: correctedWas, now: isCausedByPatches ? now.result : correctedNow, patched };
+
+    const patchChanges = (): readonly PatchChange[] =>
+      patched.length === 0
+        ? []
+        : findPatchChanges(
+            { ...was, compiled: before.compiled },
+            { ...now, compiled: after.compiled },
+            after.withoutDetails,
+          );
+    return { was: correctedWas, now: isCausedByPatches ? now.result : correctedNow, patched, patchChanges };
   };
 }
 
@@ -54,11 +67,18 @@ function hasNewFinding(was: ObjectResult, now: ObjectResult): boolean {
   );
 }
 
-/** Creates a judge that also collects the patches. `patch` maps `<kind> <path>` to the JSON of the operations there. */
+interface RecordedResult {
+  readonly result: ObjectResult;
+  readonly requests: readonly JudgedRequest[];
+  /** Maps `<kind> <path>` to the JSON of the operations there. */
+  readonly patch: ReadonlyMap<string, string>;
+}
+
+/** Creates a judge that also collects the patches. */
 function patchRecordingJudge(
   setup: Setup,
   note: (text: string) => void,
-): (subject: ObjectToJudge | SkippedInput) => Promise<{ result: ObjectResult; patch: ReadonlyMap<string, string> }> {
+): (subject: ObjectToJudge | SkippedInput) => Promise<RecordedResult> {
   const judge = judgeFor(setup, note);
 
   return async (subject) => {
@@ -74,6 +94,6 @@ function patchRecordingJudge(
         patch.set(key, `${patch.get(key) ?? ''}${stringifyJson(operation)}`);
       }
     }
-    return { result, patch };
+    return { result, requests, patch };
   };
 }

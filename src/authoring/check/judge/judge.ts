@@ -129,7 +129,7 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
     namespaceSensitiveRules: namespaceSensitiveRules(compiled),
     user,
     findLostPatches: lostPatchFinder(compiled),
-    findExcepted: options.engine ? undefined : exceptedFinder(compiled, load),
+    findExcepted: options.engine && !options.findsExcepted ? undefined : exceptedFinder(compiled, load),
     compiled,
     customWorkloads: setup.customWorkloads,
     isDraft,

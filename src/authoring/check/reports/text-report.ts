@@ -35,7 +35,7 @@ const COLOURS = {
   allowed: 'green',
   skipped: 'yellow',
 } as const;
-const INDENT = ' '.repeat(11);
+export const INDENT = ' '.repeat(11);
 /** The patches of so many objects fit a screen. */
 const MAX_CHANGED_OBJECTS = 5;
 

@@ -20,7 +20,7 @@ import type { AuditGap } from './findings.ts';
 import { readInventory } from './inventory.ts';
 import { inventoryReader } from './inventory-reader.ts';
 import { type AuditReader, auditReader } from './reader.ts';
-import { scanCluster } from './scan.ts';
+import { scanCluster, type WorkloadPatchChanges } from './scan.ts';
 import { timeProblem } from './standing.ts';
 import { readSurroundings, refuseOtherUid } from './surroundings.ts';
 
@@ -38,6 +38,8 @@ export interface ClusterImpact {
   /** The objects that were read. */
   readonly objects: number;
   readonly changes: readonly (WorkloadChange & { readonly owner: string })[];
+  /** The values of the patches that change. Absent if there are none, and from a `sender`, whose audit has no values. */
+  readonly patchChanges?: readonly WorkloadPatchChanges[];
   readonly gaps: readonly AuditGap[];
   /**
    * The requests that no stored object stands for, so that no source can tell their impact. Absent if there are none.
@@ -192,6 +194,7 @@ async function scanForImpact(
     present,
     next,
     rules,
+    withValues: true,
     mostFindings: MOST_FINDINGS,
     onProgress,
   });
@@ -200,6 +203,7 @@ async function scanForImpact(
     ...origin,
     objects: scan.objects,
     changes: withOwners(scan, surroundings.owners),
+    ...(scan.patchChanges && { patchChanges: scan.patchChanges }),
     gaps: scan.gaps,
   };
 }

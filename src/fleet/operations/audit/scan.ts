@@ -4,10 +4,12 @@
 import { setImmediate } from 'node:timers/promises';
 import {
   believingRealPods,
+  distinctPatchChanges,
   judgeBoth,
   judgeFor,
   type ObjectToJudge,
   objectsInCluster,
+  type PatchChange,
   type StoredWorkload,
   workloadOf,
 } from '#authoring/check';
@@ -40,10 +42,17 @@ export interface ScanRequest {
   readonly keeps?:
     | { findings(workload: StoredWorkload): boolean; changes(workload: StoredWorkload): boolean }
     | undefined;
+  /** Asks for `patchChanges`. A sender must not, because its audit is stored, and may hold no value of an object. */
+  readonly withValues?: true;
   /** The scan stops at this many objections, counting both sets of policies together. */
   readonly mostFindings: number;
   /** Called now and then with the number of objects so far. It returns why the scan must stop, if it must. */
   onProgress(objects: number): string | undefined;
+}
+
+/** The fields of a workload or its Pods that are patched differently, with the values that may be published. */
+export interface WorkloadPatchChanges extends Omit<StoredWorkload, 'apiVersion'> {
+  readonly fields: readonly PatchChange[];
 }
 
 export interface Scan {
@@ -54,15 +63,31 @@ export interface Scan {
   readonly findings: readonly AuditFinding[];
   /** Empty without `next`. */
   readonly changes: readonly WorkloadChange[];
+  /** Only with `withValues`, and absent if there are none. */
+  readonly patchChanges?: readonly WorkloadPatchChanges[];
   readonly gaps: readonly AuditGap[];
 }
 
 interface ScanFindings extends Verdicts {
   /** Violations of the stored objects that a patch would cure. They deny no request, so an impact omits them. */
   readonly unpatched: readonly WorkloadObjection[];
+  /** The changed patches of the workload's own object, including the Pods that it would create. */
+  readonly ownChanges: readonly PatchChange[];
+  /**
+   * Those of the objects that it has created. They count only without `ownChanges`, because these objects have the
+   * present patches already, and no new Pod is patched twice.
+   */
+  readonly dependentChanges: readonly PatchChange[];
 }
 
-const NO_VERDICTS: ScanFindings = { present: [], next: [], patched: [], unpatched: [] };
+const NO_VERDICTS: ScanFindings = {
+  present: [],
+  next: [],
+  patched: [],
+  unpatched: [],
+  ownChanges: [],
+  dependentChanges: [],
+};
 
 /**
  * Lists and judges a cluster's objects, and merges the results of each workload. A resource that cannot be listed, or a
@@ -73,8 +98,8 @@ export async function scanCluster(
   surroundings: AuditSurroundings,
   request: ScanRequest,
 ): Promise<Scan> {
-  const { present, next, rules, enforcedRules, mostFindings, keeps } = request;
-  const judge = createJudge(present, next, surroundings, reader);
+  const { next, rules, enforcedRules, mostFindings, keeps } = request;
+  const judge = createJudge(request, surroundings, reader);
   const workloads = new Map<string, ScanFindings>();
   const gaps = [...surroundings.gaps];
   let objects = 0;
@@ -127,19 +152,25 @@ export async function scanCluster(
 function listResults(
   workloads: ReadonlyMap<string, ScanFindings>,
   { present, next, keeps }: ScanRequest,
-): Pick<Scan, 'findings' | 'changes'> {
+): Pick<Scan, 'findings' | 'changes' | 'patchChanges'> {
   const difference = next && compareViews(present, next);
   const findings: AuditFinding[] = [];
   const changes: WorkloadChange[] = [];
+  const patchChanges: WorkloadPatchChanges[] = [];
 
   for (const [key, verdicts] of workloads) {
     const workload: StoredWorkload = JSON.parse(key);
     const effect = difference && noticedEffect(verdicts, difference);
     if (keeps?.findings(workload) !== false)
       findings.push(...presentObjections(verdicts).map((objection) => ({ ...workload, ...objection })));
-    if (effect && keeps?.changes(workload) !== false) changes.push({ ...workload, ...effect });
+    if (!effect || keeps?.changes(workload) === false) continue;
+    changes.push({ ...workload, ...effect });
+
+    const { kind, namespace, name } = workload;
+    const fields = verdicts.ownChanges.length > 0 ? verdicts.ownChanges : verdicts.dependentChanges;
+    if (fields.length > 0) patchChanges.push({ kind, namespace, name, fields });
   }
-  return { findings, changes };
+  return { findings, changes, ...(patchChanges.length > 0 && { patchChanges }) };
 }
 
 /** Returns a workload's violations under the present policies, including those that a patch would cure. */
@@ -158,13 +189,14 @@ function joinFindings(known: ScanFindings, more: ScanFindings): ScanFindings {
     present: withObjections(known.present, more.present),
     next: withObjections(known.next, more.next),
     patched: [...new Set([...known.patched, ...structuredClone(more.patched)])],
+    ownChanges: [...known.ownChanges, ...more.ownChanges],
+    dependentChanges: distinctPatchChanges([...known.dependentChanges, ...more.dependentChanges]),
   };
 }
 
 /** Creates the function that judges one stored object by the `present` policies and, if given, by the `next` ones. */
 function createJudge(
-  present: CompiledPolicies,
-  next: CompiledPolicies | undefined,
+  { present, next, withValues }: ScanRequest,
   { facts, objects }: AuditSurroundings,
   { isInventory }: AuditReader,
 ): (subject: ObjectToJudge) => Promise<ScanFindings> {
@@ -181,11 +213,16 @@ function createJudge(
   }
   const judge = judgeBoth({ ...setup, compiled: present }, { ...setup, compiled: next }, () => undefined);
   return async (subject) => {
-    const { was, now, patched } = await judge(subject);
+    const { was, now, patched, patchChanges } = await judge(subject);
+    // Clone them: V8 may hold a value as a slice of the API server's response, which would keep that in memory.
+    const changes = withValues && patched.length > 0 ? structuredClone(patchChanges()) : [];
+    const isOwn = workloadOf(subject.object).kind === subject.object['kind'];
     return {
       present: objectionsOf(was),
       next: objectionsOf(now),
       patched,
+      ownChanges: isOwn ? changes : [],
+      dependentChanges: isOwn ? [] : changes,
       unpatched: await judgeUnpatched(subject, was),
     };
   };

@@ -223,8 +223,9 @@ it('diff shows other mutations', async () => {
   await writeFile(current, text.replace("value: 'apples'", "value: 'pears'"));
   const { code, out } = await runPostern(['diff', old, current, '--over', '-'], { stdin: STATEFUL_SET });
   expect(code).toBe(1);
-  expect(out).toMatch(/^- \+ \/spec\/template\/metadata\/labels\/team "apples"$/m);
-  expect(out).toMatch(/^\+ \+ \/spec\/template\/metadata\/labels\/team "pears"$/m);
+  expect(out).toMatch(
+    /^StatefulSet .*\n~ \S+: StatefulSet \/spec\/template\/metadata\/labels\/team: "apples" → "pears"\n1 of 1/,
+  );
 });
 
 describe('upgrade-check', () => {
@@ -314,8 +315,8 @@ describe('--explain', () => {
   it('tells the story of an object and of its Pods, with values and costs', async () => {
     const { code, out } = await check([join(folder, 'web.yaml'), '--explain']);
     expect(code).toBe(1);
-    expect(out).toMatch(/^denied {5}Deployment shop\/web {2}\S+web\.yaml:1\n\nlatest-tag$/m);
-    expect(out).toMatch(/^ {2}no rule covers `pods` of `v1`\n {4}privileged-containers/m);
+    expect(out).toMatch(/^denied {5}Deployment shop\/web {2}\S+web\.yaml:1\n {11}latest-tag: images without/);
+    expect(out).toMatch(/^allowed .*\n\nWithout an objection .*\n {2}latest-tag has no objection$/m);
     expect(out).toMatch(/^latest-tag\n {2}Warn, Audit: images without a fixed version: app:latest/m);
     expect(out).toMatch(/^ {5}4 {2}validations\[0\] → false$/m);
     expect(out.split('\n').filter((line) => line.length > 100)).toEqual([]);

@@ -49,6 +49,46 @@ it.each([POD, JOB])('--explain shows a long change for a $kind uncut', async (ob
   expect(changes).toMatch(new RegExp(`^ {2}\\+ .*image: ${IMAGE}$`, 'm'));
 });
 
+it('--explain begins with the patches, gives each other policy a line, and traces only the rest', async () => {
+  const policies = [
+    patching('host', add('/spec/hostname', "'a'"), { resources: ['pods'] }),
+    patching('idle', add('/spec/dnsPolicy', 'object.spec.dnsPolicy'), { resources: ['pods'] }),
+    patching('maps', add('/immutable', 'true')),
+  ];
+  const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: policies.flat() });
+  const [answer, trace] = (await check(list, [JOB], '--explain')).out.split(
+    '\n\n── The Pods that it would create ──\n',
+  );
+
+  expect(answer.split('\n').slice(1)).toEqual([
+    '           its Pods: host patches:',
+    '             + /spec/hostname "a"',
+    '',
+    'Without an objection or a patch (-v shows their expressions):',
+    '  idle has no objection',
+    '  maps does not apply: no rule covers `jobs` of `batch/v1`; no rule covers `pods` of `v1`',
+  ]);
+  expect(trace.match(/^\w+ (changes|has|does) .*/gm)).toEqual(['host changes the object']);
+});
+
+it('diff shows one row for the objects with the same change, without the patches that stay', async () => {
+  const folder = temporaryFolder('mutations');
+  const [old, current] = [join(folder, 'old.json'), join(folder, 'new.json')];
+  const setting = (name, value) => patching(name, add(`/spec/${name}`, `'${value}'`), { resources: ['pods'] });
+  for (const [file, hostname] of [
+    [old, 'a'],
+    [current, 'b'],
+  ]) {
+    const items = [...setting('hostname', hostname), ...setting('subdomain', 'stays')];
+    await writeFile(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  }
+
+  const stdin = [POD, JOB].map((object) => JSON.stringify(object)).join('\n');
+  expect((await runPostern(['diff', old, current, '--over', '-'], { stdin })).out).toMatch(
+    /^2 objects: Pod web .*, Job job .*\n~ hostname: Pod \/spec\/hostname: "a" → "b"\n2 of 2 objects change\n$/,
+  );
+});
+
 it.each([
   ['a', 0, []],
   ['b', 1, [{ before: ['allowed', 'Pod: + /spec/hostname "a"'], after: ['allowed', 'Pod: + /spec/hostname "b"'] }]],
@@ -65,18 +105,18 @@ it.each([
   expect(code).toBe(exitCode);
 });
 
-it("diff finds a changed value for the Pods of a cluster's workload, but does not publish it", async () => {
+it("diff finds a changed value for the Pods of a cluster's workload, but does not publish free text", async () => {
   const targets = { subjects: () => [{ object: JOB }], surroundings: async () => ({ objects: [] }) };
   const io = { err: () => undefined, progress: () => undefined };
-  const setting = (hostname) => ({
-    compiled: compile([patching('host', add('/spec/hostname', `'${hostname}'`), { resources: ['pods'] })]),
+  const setting = (text) => ({
+    compiled: compile([patching('host', add('/spec/containers/0/workingDir', `'${text}'`), { resources: ['pods'] })]),
     withoutDetails: true,
   });
 
   const report = COMPARISON_REPORTS.json(
     await comparePolicySets(targets, setting('secret-a'), setting('secret-b'), io),
   );
-  expect(report).toContain('Pod: + /spec/hostname null');
+  expect(report).toContain('Pod: + /spec/containers/0/workingDir null');
   expect(report).not.toContain('secret');
 });
 

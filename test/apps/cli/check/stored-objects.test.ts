@@ -99,8 +99,10 @@ it.each([
   await writeFile(current, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
 
   const { out } = await runPostern(['diff', old, current, '--context', 'vault', '-o', format], { env: { PATH } });
-  const shown = format === 'json' ? JSON.parse(out).changes[0].after.join('\n') : out;
-  expect(shown).toContain(`+ /metadata/annotations ${JSON.stringify(value)}`);
+  if (format === 'json')
+    expect(JSON.parse(out).changes[0].after).toContain(`+ /metadata/annotations ${JSON.stringify(value)}`);
+  else expect(out).toContain(`/metadata/annotations: (none) → ${value ? JSON.stringify(value) : '(hidden)'}`);
+  if (!value) expect(out).not.toContain(SECRET);
 });
 
 it.each([

@@ -274,7 +274,7 @@ it('check calls an excepted object allowed, and JSON keeps its warning', async (
   const check = async (...flags) => (await runPostern(['check', manifest, '--policies', policies, ...flags])).out;
 
   expect(await check()).toMatch(/^allowed .*exception 'old'.*1 object: 1 allowed; 1 excepted\n$/s);
-  expect(await check('--explain')).toMatch(/^allowed /);
+  expect(await check('--explain')).toMatch(/^allowed .*\n.*exception 'old'/);
   expect(JSON.parse(await check('-o', 'json'))).toMatchObject([{ result: 'warned' }]);
 });
 

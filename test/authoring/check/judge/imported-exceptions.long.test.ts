@@ -150,6 +150,9 @@ it('the text counts it, a dashboard skips it, and code scanning gets no alert', 
   expect(out).toContain('2 objects: 2 allowed; 1 excepted');
   expect(code).toBe(0);
 
+  const [explained] = JSON.parse((await check(pod(), '--explain', '-o', 'json')).out);
+  expect(explained.excepted).toMatchObject([{ policy: 'p-r', action: 'Excepted' }]);
+
   const [{ summary }] = JSON.parse((await check(pod(), '-o', 'openreports')).out).items;
   expect(summary).toMatchObject({ pass: 0, warn: 0, skip: 1 });
   expect(JSON.parse((await check(pod(), '-o', 'sarif')).out).runs[0].results).toEqual([]);

@@ -1,0 +1,139 @@
+/** Tells how two sets of policies patch one object differently: each field with its policies and its two values. */
+import { boundRules } from '#authoring/simulate';
+import { resourceCovers } from '#engine/kubernetes';
+import type { CompiledPolicies, Outcome } from '#engine/policy';
+import { cutUtf8, groupBy, type Json, type JsonObject, once, stringAt, stringifyJson } from '#engine/values';
+import { isSecret } from '#runtime/facts';
+import { withoutFreeText } from '../stored/free-text.ts';
+import { LEFT_OUT } from '../stored/left-out.ts';
+import { changedFields, type FieldPath, pointerOf, readField } from './changed-fields.ts';
+import type { JudgedRequest } from './context.ts';
+
+/** `-o json` prints these fields, so they must keep their names. */
+export interface PatchChange {
+  /** The mutations that write the field differently. */
+  readonly policies: readonly string[];
+  /** The kind of the patched object: `Pod` for the Pods of a Deployment. */
+  readonly kind: string;
+  /** A JSON Pointer. */
+  readonly path: string;
+  /** The value after all mutations, for people: JSON, in which `(hidden)` can stand for a value, or `(none)`. */
+  readonly before: string;
+  readonly after: string;
+}
+
+/** The requests that an object causes under one set of policies. */
+export interface JudgedSide {
+  readonly compiled: CompiledPolicies;
+  readonly requests: readonly JudgedRequest[];
+}
+
+/** The object of one request after the mutating phase. */
+interface Mutated extends Required<Pick<Outcome, 'changes'>> {
+  readonly object: JsonObject;
+  /** The same, with only what may be shown. */
+  shown(): Json | undefined;
+}
+
+const HIDDEN = '(hidden)';
+const MAX_VALUE_BYTES = 1_000;
+
+/**
+ * Lists the fields that the mutations of `now` leave otherwise than those of `was`. With `isPublic`, the values have no
+ * free text, and are hidden altogether if they can come from a Secret.
+ */
+export function findPatchChanges(was: JudgedSide, now: JudgedSide, isPublic: boolean): readonly PatchChange[] {
+  const isAllHidden = isPublic && [was, now].some(touchesSecret);
+  const show = (object: JsonObject, resource: string): Json | undefined => {
+    if (isAllHidden) return undefined;
+    return isPublic ? withoutFreeText(object, { resource, fields: [], replace: () => LEFT_OUT }) : object;
+  };
+
+  const counterparts = groupBy(was.requests, roleOf);
+  const changes = [...groupBy(now.requests, roleOf)].flatMap(([role, requests]) =>
+    requests.flatMap((request, index) => {
+      const [before, after] = [mutatedBy(counterparts.get(role)?.[index], show), mutatedBy(request, show)];
+      return before && after ? changesBetween(before, after) : [];
+    }),
+  );
+  return distinctPatchChanges(changes);
+}
+
+export function distinctPatchChanges(changes: readonly PatchChange[]): readonly PatchChange[] {
+  return [...new Map(changes.map((change) => [JSON.stringify(change), change])).values()];
+}
+
+/**
+ * Whether a mutation for this resource has a Secret as its param. Any value of a patch can then be the Secret's,
+ * because a later mutation can copy it to another field. Look-ups do not count, since they cannot read Secrets.
+ */
+export function hasSecretParam({ mutating }: CompiledPolicies, resource: string | undefined): boolean {
+  const withSecret = mutating.filter(({ paramKind }) => paramKind && isSecret(paramKind));
+  // API groups are not compared, because a rule can match an object through an equivalent resource of another group.
+  const resources = boundRules({ mutating: withSecret }).flatMap((rule) => rule.resources ?? []);
+  return resources.some((entry) => resource === undefined || resourceCovers(entry, resource, ''));
+}
+
+/** It counts for all requests, because a Pod has what a mutation has written into its workload's template. */
+function touchesSecret({ compiled, requests }: JudgedSide): boolean {
+  return requests.some(
+    ({ submission: { request } }) =>
+      isSecret(request.object ?? {}) || hasSecretParam(compiled, request.resource.resource),
+  );
+}
+
+function roleOf({ dependent = '', isRestart }: JudgedRequest): string {
+  return isRestart ? 'restart' : dependent;
+}
+
+/** `undefined` if the request is undecided, or the mutating phase has denied it. */
+function mutatedBy(
+  request: JudgedRequest | undefined,
+  show: (object: JsonObject, resource: string) => Json | undefined,
+): Mutated | undefined {
+  if (request?.answer.kind !== 'admission' || request.answer.mutated?.verdict.allowed === false) return undefined;
+
+  const { mutated, original } = request.answer;
+  const object = mutated?.object ?? original;
+  if (!object) return undefined;
+  const { resource } = request.submission.request.resource;
+  return { object, changes: mutated?.changes ?? [], shown: once(() => show(object, resource)) };
+}
+
+function changesBetween(was: Mutated, now: Mutated): readonly PatchChange[] {
+  if (was.changes.length + now.changes.length === 0) return [];
+
+  return changedFields(was.object, now.object).flatMap(({ before, after }) => {
+    const policies = responsiblePolicies(writesTo(was, before), writesTo(now, after));
+    // A field that no mutation has written comes from the object's owner, whose own request shows the change.
+    if (policies.length === 0) return [];
+
+    const [kind, path] = [stringAt(now.object, 'kind'), pointerOf(after ?? before ?? [])];
+    return [{ policies, kind, path, before: valueText(was, before), after: valueText(now, after) }];
+  });
+}
+
+/** Maps each policy that has changed a field to the JSON of the value that it left there. */
+function writesTo({ changes }: Mutated, path: FieldPath | undefined): ReadonlyMap<string, string> {
+  if (!path) return new Map();
+
+  const textIn = (object: JsonObject | null): string => stringifyJson(readField(object, path) ?? null);
+  const writes = changes.filter(({ before, after }) => textIn(before) !== textIn(after));
+  return new Map(writes.map(({ policy, after }) => [policy, textIn(after)]));
+}
+
+/** Names the policies that write another value. If each writes the same, their order has changed, and all count. */
+function responsiblePolicies(was: ReadonlyMap<string, string>, now: ReadonlyMap<string, string>): readonly string[] {
+  const all = [...new Set([...was.keys(), ...now.keys()])].sort();
+  const differing = all.filter((policy) => was.get(policy) !== now.get(policy));
+  return differing.length > 0 ? differing : all;
+}
+
+function valueText({ object, shown }: Mutated, path: FieldPath | undefined): string {
+  if (!path || readField(object, path) === undefined) return '(none)';
+
+  const value = readField(shown(), path);
+  if (value === undefined) return HIDDEN;
+  const text = stringifyJson(value).replaceAll(`{"${LEFT_OUT}":""}`, HIDDEN).replaceAll(`"${LEFT_OUT}"`, HIDDEN);
+  return cutUtf8(text, MAX_VALUE_BYTES);
+}

@@ -1,0 +1,67 @@
+/** The beginning of `check --explain` for one object: its verdict, its findings, its patches, and the other policies. */
+
+import { COLUMNS, hasEffect, type Io, oneLine, paint, patchLines, wrap } from '#authoring/output';
+import type { Application } from '#compiler/explain';
+import { groupBy } from '#engine/values';
+import { findingsAndExcepted, isSkipped, type ObjectResult, separateExcepted } from '../results.ts';
+import { findingsText, formatTitle, INDENT } from './text-report.ts';
+
+/** What the policies did with one of the object's requests. */
+interface Applied {
+  /** The kind of the object that a controller would create. */
+  readonly dependent: string | undefined;
+  readonly isRestart: true | undefined;
+  readonly applications: readonly Application[];
+}
+
+export function answerLines(given: ObjectResult, requests: readonly Applied[], io: Io): readonly string[] {
+  const result = separateExcepted(given);
+  if (isSkipped(result)) return [formatTitle(result, io), `${INDENT}${oneLine(result.reason)}`];
+
+  const details = [...(result.notes ?? []).map(oneLine), ...requests.flatMap((request) => patchesOf(request, io))];
+  const objecting = new Set(findingsAndExcepted(result).map(({ policy }) => policy));
+  const others = [
+    ...groupBy(
+      requests.flatMap(({ applications }) => applications),
+      ({ policy }) => policy,
+    ),
+  ]
+    .filter(([policy, applications]) => !objecting.has(policy) && !applications.some(hasEffect))
+    .flatMap(([policy, applications]) => otherPolicyLines(policy, applications));
+
+  return [
+    findingsText(result, io).trimEnd() || formatTitle(result, io),
+    ...details.map((line) => `${INDENT}${line}`),
+    ...(others.length > 0
+      ? ['', `${paint(io, 'bold', 'Without an objection or a patch')} (-v shows their expressions):`]
+      : []),
+    ...others,
+  ];
+}
+
+/** Lists each mutation's patch below its name. Values are never cut. */
+function patchesOf({ dependent, isRestart, applications }: Applied, io: Io): readonly string[] {
+  const subject = dependent ? `its ${dependent}s: ` : isRestart ? 'on a restart: ' : '';
+
+  return [...groupBy(applications, ({ policy }) => policy)].flatMap(([policy, ofPolicy]) => {
+    const patch = ofPolicy.flatMap(({ steps }) => steps.flatMap((step) => step.patch ?? []));
+    const lines = patchLines(patch, io, Number.POSITIVE_INFINITY).map((line) => `  ${line}`);
+    return lines.length > 0 ? [`${subject}${policy} patches:`, ...lines] : [];
+  });
+}
+
+/** Says in one sentence that a policy has passed, or else why it does not apply. */
+function otherPolicyLines(policy: string, applications: readonly Application[]): readonly string[] {
+  const reasons = applications.flatMap(({ reason }) => reason ?? []);
+  const outcome =
+    reasons.length < applications.length ? 'has no objection' : `does not apply: ${tellingReasons(reasons)}`;
+
+  const [first, ...more] = wrap(oneLine(`${policy} ${outcome}`), COLUMNS - 4);
+  return [`  ${first}`, ...more.map((line) => `    ${line}`)];
+}
+
+/** That no rule covers a Deployment says nothing about a policy for its Pods, so any other reason counts more. */
+function tellingReasons(reasons: readonly NonNullable<Application['reason']>[]): string {
+  const beyondRules = reasons.filter(({ field }) => !field.endsWith('.resourceRules'));
+  return [...new Set((beyondRules.length > 0 ? beyondRules : reasons).map(({ message }) => message))].join('; ');
+}
