@@ -33,6 +33,7 @@ const OPERATIONS = [
   ],
   ...['facts', 'objects', 'observe', 'audit', 'pods', 'installation', 'gitops', 'certificates', 'publish'],
   'for-sender.ts',
+  'target',
   ...['render', 'diff', 'state', 'plan', 'deliver', 'sync', 'join', 'keys', 'health', 'roles', 'index.ts'],
 ];
 
@@ -95,6 +96,21 @@ test('every import keeps the rules', () => {
       .filter(([, , why]) => why),
   );
   expect(wrong).toEqual([]);
+});
+
+/** The deliveries, their targets, the one reader of a record's traces, and the hints. */
+const KNOWS_THE_WAY = /^(deliver\/|target\/|documents\/last-delivery\.ts|hints\.ts)/;
+const ASKS_FOR_THE_WAY =
+  /delivery\??\.kind|kind [!=]== '(apply|export|by-hand)'|hasAccess\(|isWithoutCluster\(|record\.out\b/;
+
+test('few operations ask for the way of delivery, where they could read its row in fleet/project/ways.ts', () => {
+  const asking = readdirSync('src/fleet/operations', { recursive: true })
+    .map((name) => name.replaceAll(sep, '/'))
+    .filter((name) => name.endsWith('.ts') && !KNOWS_THE_WAY.test(name))
+    .flatMap((name) => readFileSync(`src/fleet/operations/${name}`, 'utf8').split('\n'))
+    .filter((line) => ASKS_FOR_THE_WAY.test(line));
+
+  expect(asking.length, asking.join('\n')).toBeLessThanOrEqual(15);
 });
 
 test.each([

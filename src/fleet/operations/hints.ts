@@ -13,7 +13,8 @@
 import { shellCommand } from '#authoring/output';
 import { deliveryTo, type Project, type SyncDelivery } from '#fleet/project';
 import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
-import { connectionOf, declaredIn, lastDeliveryOf } from './documents/connection.ts';
+import { connectionOf, declaredIn } from './documents/connection.ts';
+import { lastSyncOf } from './documents/last-delivery.ts';
 import { wasPublishedAsFile } from './documents/published-files.ts';
 import type { Fleet } from './fleet.ts';
 
@@ -164,7 +165,7 @@ export function deliveryFor(project: Project, clusters: ClusterEntries): SyncDel
   const declared = deliveryTo(project.out);
   if (declared.kind === 'export') return declared;
 
-  const recorded = [...clusters].map(([name, cluster]) => lastDeliveryOf(project, name, cluster));
+  const recorded = [...clusters].map(([name, cluster]) => lastSyncOf(project, name, cluster));
   return recorded.find(({ kind }) => kind === 'export') ?? declared;
 }
 
@@ -228,7 +229,7 @@ export async function syncFix(
 export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, options?: FixOptions): Promise<string> {
   if (declaredIn(fleet.project, name)) return syncFix(fleet, [[name, cluster]], options);
 
-  switch (lastDeliveryOf(fleet.project, name, cluster).kind) {
+  switch (lastSyncOf(fleet.project, name, cluster).kind) {
     case 'apply':
       // A store of format 1, which has no routings, is upgraded by one sync for all its clusters.
       return cluster.routings ? connectFix(name, cluster) : `run ${await adoptCommand(fleet, { kind: 'apply' })}`;

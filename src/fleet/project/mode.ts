@@ -1,6 +1,6 @@
 /**
  * A cluster's mode: how its objects get there, who makes its credentials, and where its facts come from. Several
- * settings and flags decide each of these. They are read here, once, and other code switches on the tag `kind`.
+ * settings and flags decide each of these. They are read here, once. ways.ts says what each delivery can do.
  */
 
 import type { ClusterCredential } from './credentials.ts';

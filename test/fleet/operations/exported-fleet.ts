@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { memo } from '#engine/values';
-import { fleetStatus, joinCluster, readCluster, sendFacts, syncFleet } from '#fleet/operations';
+import { DISK, fleetStatus, joinCluster, readCluster, sendFacts, suspendClusters, syncFleet } from '#fleet/operations';
 import { readReport } from '#fleet/operations/documents/reports.ts';
 import { secretField } from '#fleet/operations/objects/token-secret.ts';
 import { withDefaultSettings } from '#fleet/project';
@@ -27,6 +27,10 @@ function objectsIn(text) {
   const parse = (part) => parseAllDocuments(part).flatMap((document) => document.toJS() ?? []);
   return text.split(/^---\n/m).flatMap((part) => structuredClone(parsed(part, () => parse(part))));
 }
+
+/** As `postern suspend --out` does. */
+export const suspendExports = (names, folder) =>
+  suspendClusters(DISK, { kind: 'export', folder }, new Map(names.map((name) => [name, name])));
 
 export async function exportedFleet(declared = {}, atEnd = onTestFinished) {
   const world = await createWorld(declared);

@@ -1,17 +1,18 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { type ExitCode, type Io, oneLine, shellCommand } from '#authoring/output';
-import { contextNames, kubectlClient } from '#cluster-client';
+import { type ClusterClient, contextNames, kubectlClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
 import {
   connectCommand,
+  DISK,
   declaredIn,
   deliverFix,
   otherOwnerWarning,
   type Suspension,
   suspendClusters,
-  suspendExports,
 } from '#fleet/operations';
 import { deliveryTo, hasAccess, type Project, type SyncDelivery } from '#fleet/project';
 import { type Arguments, didYouMean } from '../arguments.ts';
@@ -84,13 +85,16 @@ export const suspend: Verb = defineVerb({
     const contexts = names.map(
       (name) => [name, args.text('context') ?? declaredIn(project, name)?.context ?? name] as const,
     );
-    const { results, done, next } = await suspendBy(delivery, project, new Map(contexts), io);
+    const cluster = (context: string): ClusterClient => kubectlClient(io, context);
+    const access = { ...DISK, cluster, sleep: setTimeout, progress: io.progress };
+    const results = await suspendClusters(access, delivery, new Map(contexts));
+    const { done, next } = describeSuspension(delivery, project, results, new Map(contexts));
     const clusters = [...results, ...unknown.map((name) => ({ name, actions: [], failure: SKIPPED }))];
     if (args.text('output') === 'json') io.out(`${JSON.stringify({ clusters }, null, 2)}\n`);
     else {
       const isAnyDone = clusters.some(({ failure }) => failure === undefined);
       io.out(
-        `${[...clusters.flatMap((one) => linesOf(one, done)), ...(isAnyDone ? [next, ...retryAdvice(io.now())] : [])].filter(Boolean).join('\n')}\n`,
+        `${[...clusters.flatMap((one) => linesOf(one, done)), ...(isAnyDone ? [...next, ...retryAdvice(io.now())] : [])].filter(Boolean).join('\n')}\n`,
       );
       for (const { name, failure } of clusters) {
         const isUnknown = failure !== undefined && !declaredIn(project, name) && !skipped.includes(name);
@@ -101,7 +105,7 @@ export const suspend: Verb = defineVerb({
 
     const opened = clusters.filter(({ actions }) => hasAccess(delivery) && actions.length > 0).map(({ name }) => name);
     for (const [name, context] of contexts.filter(([name]) => opened.includes(name))) {
-      const warning = await otherOwnerWarning(project, kubectlClient(io, context), name);
+      const warning = await otherOwnerWarning(project, cluster(context), name);
       if (warning) io.err(`warning: ${oneLine(warning)}\n`);
     }
 
@@ -109,35 +113,17 @@ export const suspend: Verb = defineVerb({
   },
 });
 
-interface Suspended {
-  readonly results: readonly Suspension[];
-  /** What has happened to a cluster. */
-  readonly done: string;
-  /** What the user does next. */
-  readonly next: string;
-}
-
-/** `contexts` has the context of each cluster, by its name. */
-async function suspendBy(
+/** Says what has happened to each suspended cluster, and what the user does next. */
+function describeSuspension(
   delivery: SyncDelivery,
   project: Project,
+  results: readonly Suspension[],
   contexts: ReadonlyMap<string, string>,
-  io: Io,
-): Promise<Suspended> {
-  switch (delivery.kind) {
-    case 'apply': {
-      const results = await suspendClusters(contexts, io);
-      return { results, done: 'suspended', next: resumeSteps(project, results, contexts).join('\n') };
-    }
-    case 'export':
-      return {
-        results: await suspendExports([...contexts.keys()], delivery.folder),
-        done: 'suspended in its files',
-        next: [...AFTER_EXPORT, `to end the suspension, ${deliverFix(project, delivery)}. Any sync ends it too`].join(
-          '\n',
-        ),
-      };
-  }
+): { readonly done: string; readonly next: readonly string[] } {
+  if (delivery.kind === 'apply') return { done: 'suspended', next: resumeSteps(project, results, contexts) };
+
+  const resume = `to end the suspension, ${deliverFix(project, delivery)}. Any sync ends it too`;
+  return { done: 'suspended in its files', next: [...AFTER_EXPORT, resume] };
 }
 
 /** Says how to end the suspension of clusters that were changed directly. */

@@ -9,6 +9,7 @@ import { observeWithAccess } from '../plan/observation.ts';
 import { withOneListing } from '../plan/one-listing.ts';
 import { requireSwitchRights } from '../plan/present.ts';
 import { refuseRestoredStore } from '../plan/restored-store.ts';
+import { listSuspendedBindings } from '../plan/suspended-bindings.ts';
 import { applyPlan } from './apply.ts';
 import type { Delivery, DeliveryResult } from './delivery.ts';
 
@@ -30,8 +31,11 @@ export const TO_CLUSTER: Delivery<DeliveryResult> = {
     return { input, present: { document: before }, advice: [], client, isComplete: false };
   },
 
-  inspect: (fleet, basis, target) =>
-    inspectCluster(readingWith(basis.client, fleet), basis, target, { withAdmission: true }),
+  async inspect(fleet, observed, target) {
+    const basis = await inspectCluster(readingWith(observed.client, fleet), observed, target, { withAdmission: true });
+    if (!basis.input.request.keepsSuspensions) return basis;
+    return { ...basis, present: { ...basis.present, withheldBindings: listSuspendedBindings(basis, target) } };
+  },
 
   async check(fleet, plan) {
     await refuseUndeliverable(fleet, plan);

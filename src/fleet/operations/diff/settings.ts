@@ -2,7 +2,7 @@
 
 import { shortDigest } from '#authoring/output';
 import { DEFAULT_TIMEOUT_SECONDS, excludedNamespacesOf } from '#compiler/webhook';
-import { hasAccess } from '#fleet/project';
+import { wayOf } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { lookupText } from '#runtime/facts';
 import type { FleetRouting } from '../bundles/routings.ts';
@@ -210,7 +210,8 @@ function credentialChanges(
   if (before.facts?.source === 'live' && facts.source === 'live' && !document.facts) texts.push(RENEW_CREDENTIALS);
 
   const isTokenNew = !before.tokens.includes(document.tokens.at(-1) ?? '');
-  const canEndRotation = hasAccess(request.delivery) && request.credentials.kind === 'derived';
+  const canEndRotation =
+    wayOf(request.delivery).endsOldToken === 'after-probe' && request.credentials.kind === 'derived';
   if (connection.isRotating && (isTokenNew || canEndRotation)) texts.push('rotate the token');
 
   const oldKey = senderKeyOf(request.name, before);

@@ -6,7 +6,6 @@
  * `excludedPatterns` are taken (`runtime/bundle/older-shapes.ts`).
  */
 
-import { relative, resolve } from 'node:path';
 import * as v from 'valibot';
 import { excludedNamespacesOf, type RoutingOptions, type ServiceReference } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
@@ -18,11 +17,9 @@ import {
   CONNECTION_FIELDS,
   credentialsModeOf,
   type DeclaredCluster,
-  deliveryTo,
   isAddress,
   type Project,
   SERVICE,
-  type SyncDelivery,
 } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { without } from '../without.ts';
@@ -261,37 +258,8 @@ export function canDeploySender({ store, image }: Pick<Project, 'store' | 'image
   return (hasKeys || isAddress(store)) && image !== undefined;
 }
 
-/**
- * How the last sync delivered to a cluster. `connect` and store formats before 4 record nothing, which reads as
- * `apply`.
- */
-export function lastDeliveryOf(project: Project, name: string, cluster: Cluster | undefined): SyncDelivery {
-  const { out } = connectionOf(name, cluster).record;
-  return deliveryTo(out && (relative('.', resolve(project.folder, out)) || '.'));
-}
-
-/**
- * Whether a sync has applied a cluster's newest webhooks itself, and the next one will too. Only such a sync records
- * `native`. A newer routing that was written to a file is from `connect`.
- */
-export function isSyncedDirectly(project: Project, name: string, cluster: Cluster): boolean {
-  const { native, out, applied } = connectionOf(name, cluster).record;
-  const newest = cluster.routings?.at(-1);
-  const hasNewerFile = newest?.exportedAt !== undefined && newest.routing !== applied;
-  return native !== undefined && out === undefined && project.out === undefined && !hasNewerFile;
-}
-
 /** Reads `<namespace>/<name>[:<port>]`. */
 export function serviceReference(text: string): ServiceReference {
   const [, namespace = '', name = '', port] = SERVICE.exec(text) ?? [];
   return { namespace, name, ...(port === undefined ? {} : { port: Number(port) }) };
-}
-
-/**
- * Whether a cluster got its manifests through Git, and `postern.yaml` no longer declares it. Such a cluster may be
- * gone, but keeps its token until `disconnect`.
- */
-export function hasLeft(project: Project, name: string, cluster: Cluster): boolean {
-  if (project.broken?.has(name)) return false;
-  return !declaredIn(project, name) && lastDeliveryOf(project, name, cluster).kind === 'export';
 }

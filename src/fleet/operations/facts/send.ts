@@ -20,7 +20,8 @@ import {
   type SendSnapshot,
 } from '#snapshots';
 import { existingCluster } from '../documents/clusters.ts';
-import { connectionOf, contextOf, lastDeliveryOf } from '../documents/connection.ts';
+import { connectionOf, contextOf } from '../documents/connection.ts';
+import { recordedWayOf } from '../documents/last-delivery.ts';
 import { returnIfUnusable } from '../documents/reports.ts';
 import type { Fleet } from '../fleet.ts';
 import { assumedRoutings } from './older-snapshot.ts';
@@ -93,9 +94,9 @@ export async function sendFacts(
 
     // For an exported cluster, the snapshot also says which of the named namespaces exist. An export cannot see for
     // itself where Roles can be applied (render/namespace-roles.ts).
-    const { provider, secretParams, service } = connectionOf(name, cluster);
-    const isExported = lastDeliveryOf(fleet.project, name, cluster).kind === 'export';
-    const named = await findNamespaces(client, isExported ? namedNamespaces(scope) : [], isPastGrace);
+    const { provider, secretParams, service, record } = connectionOf(name, cluster);
+    const { needsNamespaceReport } = recordedWayOf(record);
+    const named = await findNamespaces(client, needsNamespaceReport ? namedNamespaces(scope) : [], isPastGrace);
 
     const stored = () => readStored(store, name, cluster).catch((error: unknown) => void returnIfUnusable(error));
     const reader = mirrors ?? directReader(client, fleet.now);

@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import type { Diagnostic } from '#engine/diagnostics';
 import { deliveryTo, type Project } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
-import { lastDeliveryOf } from '../documents/connection.ts';
+import { lastSyncOf } from '../documents/last-delivery.ts';
 import { syncCommand } from '../hints.ts';
 import type { Exported } from './folder.ts';
 
@@ -32,7 +32,7 @@ export function newFolderWarnings(
   const differsFromOut = (folder: string | undefined): folder is string =>
     folder !== undefined && resolve(folder) !== resolve(out);
 
-  const recorded = lastDeliveryOf(project, name, before);
+  const recorded = lastSyncOf(project, name, before);
   const earlier = recorded.kind === 'export' ? recorded.folder : undefined;
   if (differsFromOut(earlier)) return warning(`: the last sync wrote to \`${earlier}\``, fixToUse(earlier));
   if (differsFromOut(project.out)) return warning(`: postern.yaml has \`${project.out}\``, fixToUse(project.out));

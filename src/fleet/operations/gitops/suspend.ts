@@ -3,11 +3,11 @@
 import { join, relative } from 'node:path';
 import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
-import { DISK, type Disk } from '../fleet.ts';
+import type { Disk } from '../fleet.ts';
 import { withEntries } from '../objects/installed.ts';
 import { parseManifestObjects } from '../objects/manifest-text.ts';
 import { DIGEST_ANNOTATION } from '../objects/objects.ts';
-import { isSuspended, SUSPENDED, type Suspension } from '../objects/suspend.ts';
+import { isSuspended, SUSPENDED } from '../objects/suspend.ts';
 import {
   formatExportedYaml,
   KUSTOMIZATION,
@@ -19,27 +19,6 @@ import {
   withHeader,
 } from './folder.ts';
 import { webhooksIn } from './webhooks-file.ts';
-
-/**
- * Rewrites the exported files of the named clusters so that they admit everything. It needs only the files of the last
- * export: no cluster, function, store or key. A failure does not stop the others. The user must still commit the files.
- * The next export that reaches the function ends the suspension, unless the function lacks facts.
- */
-export async function suspendExports(
-  names: readonly string[],
-  out: string,
-  disk: Disk = DISK,
-): Promise<readonly Suspension[]> {
-  const results: Suspension[] = [];
-  for (const name of names)
-    results.push(
-      await suspendExport(disk, join(out, name)).then(
-        (actions) => ({ name, actions }),
-        ({ message }: Error) => ({ name, actions: [], failure: message }),
-      ),
-    );
-  return results;
-}
 
 /** Whether the files in a cluster's folder are suspended. False without such files. */
 export async function isExportSuspended(disk: Disk, folder: string): Promise<boolean> {
@@ -58,8 +37,12 @@ const ONLY_WEBHOOKS = {
   patch: '[{"op": "add", "path": "/metadata/annotations/kustomize.toolkit.fluxcd.io~1reconcile", "value": "disabled"}]',
 };
 
-/** As `suspendCluster` does in a cluster: the webhooks match nothing, and the native policies lose their bindings. */
-async function suspendExport(disk: Disk, folder: string): Promise<readonly string[]> {
+/**
+ * Rewrites a cluster's exported files so that they admit everything: the webhooks match nothing, and the native policies
+ * lose their bindings. It needs no cluster, function, store or key, and the user must still commit the files. The next
+ * export that reaches the function ends the suspension, unless the function lacks facts. Throws `InputError`.
+ */
+export async function suspendExport(disk: Disk, folder: string): Promise<readonly string[]> {
   const webhooks = webhooksIn(await disk.readFile(join(folder, WEBHOOKS)));
   if (webhooks.length === 0)
     throw new InputError(

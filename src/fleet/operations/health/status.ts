@@ -11,13 +11,14 @@ import { webhooksOf } from '#compiler/webhook';
 import type { Labels } from '#engine/kubernetes';
 import { allPolicies, viewOf } from '#engine/policy';
 import { once } from '#engine/values';
-import { deliveryTo } from '#fleet/project';
+import { deliveryTo, wayOf } from '#fleet/project';
 import { type Channel, type Cluster, isCanary, isInEffect, type PolicySuspension, readChannel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { relevantChannelNames } from '../documents/clusters.ts';
-import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
+import { connectionOf, contextOf, declaredIn } from '../documents/connection.ts';
 import { type ConnectionSummary, connectionSummary, hasOwnFailMode } from '../documents/connection-summary.ts';
 import { askFunction, type FunctionAnswer } from '../documents/deployed.ts';
+import { getsFiles, hasLeft } from '../documents/last-delivery.ts';
 import { readClustersWithLeaked } from '../documents/leaked-clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isExportSuspended } from '../gitops/suspend.ts';
@@ -145,7 +146,8 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
 async function unconnectedStatus(fleet: Fleet, name: string, fix: string, probes: boolean): Promise<ClusterStatus> {
   const { project } = fleet;
   const delivery = deliveryTo(project.out);
-  const lost = probes || delivery.kind === 'export' ? await lostChannelProblem(fleet, name, delivery) : undefined;
+  // Without `probes`, no cluster may be read.
+  const lost = probes || !wayOf(delivery).appliesAtOnce ? await lostChannelProblem(fleet, name, delivery) : undefined;
 
   const health: Health = lost ? failing(lost) : { state: 'pending', reason: `it is not connected yet: ${fix}` };
   return { name, channel: declaredIn(project, name)?.channel ?? project.channel, tokens: 0, ...health };
@@ -272,14 +274,7 @@ function unanswered(
   cluster: Cluster,
   { state, reason, sender, lacksProbe, failClosed }: Health,
 ): Pick<ClusterStatus, 'unanswered' | 'reason'> {
-  if (state !== 'not verified' || sender || lacksProbe) return {};
-  // Before store format 4, an export recorded no folder. It is recognised by a routing that was written to a file and
-  // never seen applied.
-  const newest = cluster.routings?.at(-1);
-  const wasExported = newest?.exportedAt !== undefined && connectionOf(name, cluster).record.applied !== newest.routing;
-  const getsFiles =
-    !declaredIn(project, name) || wasExported || deliveryFor(project, [[name, cluster]]).kind === 'export';
-  if (getsFiles) return {};
+  if (state !== 'not verified' || sender || lacksProbe || getsFiles(project, name, cluster)) return {};
   // If its fail mode is known, its webhooks were read: the context works, and something refuses the probe.
   return failClosed === undefined
     ? { unanswered: true, reason: `${reason?.replace(/\.$/, '')}. ${NO_ACCESS_FIX}` }

@@ -4,12 +4,14 @@
  * The list has the objects of all settings, and not only those that a cluster has now. When a setting drops an object,
  * the new webhooks judge its deletion.
  */
+
 import type { ObjectReference } from '#cluster-client';
 import type { OwnObjects } from '#compiler/native';
 import { excludedNamespacesOf } from '#compiler/webhook';
 import { apiGroupOf, DEFAULT_VERSION } from '#engine/kubernetes';
 import type { FactsScope } from '#runtime/facts';
 import { type Connection, OWN_NAMESPACE, routingOptionsOf } from '../documents/connection.ts';
+import { recordedWayOf } from '../documents/last-delivery.ts';
 import { resourceOf } from '../facts/rights.ts';
 import { type Installation, installedReferences } from './installation.ts';
 
@@ -66,7 +68,7 @@ const IN_OWN_NAMESPACE: OwnObjects = {
  * only until a sender makes that an excluded namespace.
  */
 export function ownObjectsOf(connection: Connection): readonly OwnObjects[] {
-  const isExport = connection.record.out !== undefined;
+  const { replacesObjects } = recordedWayOf(connection.record);
   const isExcluded = excludedNamespacesOf(routingOptionsOf(connection)).includes(OWN_NAMESPACE);
-  return isExport && !isExcluded ? [OUTSIDE_OWN_NAMESPACE, IN_OWN_NAMESPACE] : [OUTSIDE_OWN_NAMESPACE];
+  return replacesObjects || isExcluded ? [OUTSIDE_OWN_NAMESPACE] : [OUTSIDE_OWN_NAMESPACE, IN_OWN_NAMESPACE];
 }

@@ -6,7 +6,7 @@
 import { type ClusterClient, type ObjectReference, referenceOf, referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt } from '#engine/values';
-import { type DeclaredCluster, deliveryTo, hasAccess, type ManifestSource, type Project } from '#fleet/project';
+import { type DeclaredCluster, deliveryTo, type ManifestSource, type Project, wayOf } from '#fleet/project';
 import { readSigningKey } from '#runtime/bundle';
 import type { Certify } from '../certificates/renewal.ts';
 import { declaredIn, OWN_NAMESPACE } from '../documents/connection.ts';
@@ -134,7 +134,7 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   const fields = {
     // Only a sync that applies the objects itself needs a context. With `out` in postern.yaml it writes files instead.
     // And the context defaults to the cluster's name.
-    ...(hasAccess(deliveryTo(project.out)) && context !== name && { context }),
+    ...(wayOf(deliveryTo(project.out)).appliesAtOnce && context !== name && { context }),
     ...(kubernetes && { kubernetes }),
     provider: declared.provider ?? provider,
     ...(uid && { uid }),

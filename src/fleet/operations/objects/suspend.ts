@@ -2,15 +2,12 @@
  * The emergency switch: makes a cluster admit everything. It needs the cluster, but no function, store, key or probe.
  */
 
-import { setTimeout } from 'node:timers/promises';
-import pMap from 'p-map';
-import type { Io } from '#authoring/output';
-import { type ClusterClient, hasCode, kubectlClient, referenceOf, referenceText } from '#cluster-client';
+import { type ClusterClient, hasCode, referenceOf, referenceText } from '#cluster-client';
 import type { Routing, Webhook, WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
 import type { Connection } from '../documents/connection.ts';
-import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import type { Fleet } from '../fleet.ts';
 import { retry } from '../retry.ts';
 import {
   admissionWebhooks,
@@ -48,24 +45,6 @@ export interface Suspension {
   readonly failure?: string;
   /** Its webhooks name no routing, as hand-written ones do, so no command of postern restores them. */
   readonly isHandWritten?: true;
-}
-
-/**
- * Suspends clusters in parallel. `contexts` maps their names to kubectl contexts. A failure does not stop the others.
- */
-export function suspendClusters(contexts: ReadonlyMap<string, string>, io: Io): Promise<readonly Suspension[]> {
-  const suspendOne = async ([name, context]: readonly [string, string]): Promise<Suspension> => {
-    io.progress(`suspending ${name}`);
-    const client = kubectlClient(io, context);
-    try {
-      const installed = await installedIn(client, name);
-      const actions = await suspendCluster(client, name, setTimeout, installed);
-      return { name, actions, ...(installed.routings.includes(undefined) && { isHandWritten: true }) };
-    } catch (error) {
-      return { name, actions: [], failure: (error as Error).message };
-    }
-  };
-  return pMap(contexts, suspendOne, IN_PARALLEL);
 }
 
 /**

@@ -6,7 +6,7 @@
  */
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Cluster } from '#runtime/bundle';
-import { lastDeliveryOf } from '../documents/connection.ts';
+import { lastSyncOf } from '../documents/last-delivery.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -26,7 +26,7 @@ export async function conditionWarnings(
 ): Promise<readonly Diagnostic[]> {
   if (observed.reported?.time === undefined) return [];
 
-  const delivery = lastDeliveryOf(fleet.project, name, cluster);
+  const delivery = lastSyncOf(fleet.project, name, cluster);
   const observedCluster = { name, cluster, delivery, observed, now: fleet.now() };
 
   // `fix` only ends the messages, and `fixFor` reads the channel, which is slow in a large fleet. So first see without

@@ -60,7 +60,6 @@ export async function observeWithAccess(
     given: {
       isProved: true,
       facts: 'any',
-      isExport: false,
       hasNewAuthority: live !== undefined && (await hasNewAuthority(client, live)),
     },
   };
@@ -79,7 +78,6 @@ export async function observeWithoutAccess(
   const { name, settings } = request;
   const inFiles = installedAmong(exported.webhooks, name);
   const given = {
-    isExport: true,
     exportedRoles: exportedRoleNamespaces(exported),
     exportedNatives: exported.native,
     lastRendered: { installed: inFiles, routing: await routingOf(fleet, inFiles) },
@@ -123,12 +121,11 @@ export async function observeStoreOnly(
   name: string,
   before: Cluster | undefined,
 ): Promise<ClusterKnowledge> {
-  const given = { isProved: true, isExport: false };
-  if (!before) return { observed: {}, given: { ...given, facts: undefined } };
+  if (!before) return { observed: {}, given: { isProved: true, facts: undefined } };
 
   const { stored, bySender } = await observeInStore(fleet, name, before);
   const facts = providedFacts(fleet, name, before, stored);
-  return { observed: { ...stored, ...bySender }, given: { ...given, facts } };
+  return { observed: { ...stored, ...bySender }, given: { isProved: true, facts } };
 }
 
 /** Returns the namespaces of the exported Roles. Only the Roles are parsed: they are the same in most clusters. */

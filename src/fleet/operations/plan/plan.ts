@@ -5,7 +5,7 @@
 
 import type { ClusterClient } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
-import { hasAccess } from '#fleet/project';
+import { wayOf } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { type Changes, diffCluster } from '../diff/diff.ts';
 import type { ClusterTarget, PresentState } from '../diff/sides.ts';
@@ -49,9 +49,10 @@ export function withWarning(plan: Plan, warning: Diagnostic): Plan {
 
 /** Whether the credentials for live facts must be fetched from the cluster. */
 export function needsCredentials({ request, facts, document, changes }: Plan): boolean {
-  if (facts.source !== 'live' || !hasAccess(request.delivery)) return false;
+  const { fetchesCredentials } = wayOf(request.delivery);
+  if (facts.source !== 'live' || fetchesCredentials === 'never') return false;
 
   // Applying the account or its Secret can give it another token.
   const mayGetNewToken = changes.rights.apply.length > 0;
-  return !document.facts || mayGetNewToken || request.delivery.kind === 'by-hand';
+  return !document.facts || mayGetNewToken || fetchesCredentials === 'always';
 }

@@ -7,7 +7,8 @@ import { readChannel, urlRoutingOf } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { revisionIfKept } from '../documents/channels.ts';
 import { readClusters } from '../documents/clusters.ts';
-import { connectionOf, lastDeliveryOf } from '../documents/connection.ts';
+import { connectionOf } from '../documents/connection.ts';
+import { lastSyncOf } from '../documents/last-delivery.ts';
 import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
 import { failsClosed, type Installed } from '../objects/installed.ts';
@@ -44,7 +45,7 @@ export async function refuseRestoredStore(
 
     const sync = syncCommand(
       fleet.project,
-      lastDeliveryOf(fleet.project, request.name, before),
+      lastSyncOf(fleet.project, request.name, before),
       '--no-publish',
       '--allow-any-loss',
     );

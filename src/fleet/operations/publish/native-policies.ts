@@ -8,7 +8,8 @@ import { type CompiledPolicies, type Phase, viewOf } from '#engine/policy';
 import type { BundleStore, Cluster } from '#runtime/bundle';
 import { createArchive, type LoadedView, unlessLost } from '../bundles/archive.ts';
 import { readClusters } from '../documents/clusters.ts';
-import { connectionOf, lastDeliveryOf } from '../documents/connection.ts';
+import { connectionOf } from '../documents/connection.ts';
+import { lastSyncOf } from '../documents/last-delivery.ts';
 import { readReport } from '../documents/reports.ts';
 import { DISK, type Fleet } from '../fleet.ts';
 import { NATIVE, sharedObjectsIn } from '../gitops/folder.ts';
@@ -62,7 +63,7 @@ async function keptPolicies(
   view: LoadedView,
 ): Promise<readonly string[]> {
   // Reports are large, so they are not read for an export that has just the wanted copies.
-  const isExported = lastDeliveryOf(sources.project, name, cluster).kind === 'export';
+  const isExported = lastSyncOf(sources.project, name, cluster).kind === 'export';
   const { record } = connectionOf(name, cluster);
   if (isExported && (record.backstop ?? '') === nativeCopiesAt(sources.now(), name, cluster, view).digest) return [];
 
@@ -85,7 +86,7 @@ export async function lastKnownNatives(
   cluster: Cluster,
 ): Promise<readonly ObjectReference[]> {
   const { sender, record } = connectionOf(name, cluster);
-  const delivery = lastDeliveryOf(fleet.project, name, cluster);
+  const delivery = lastSyncOf(fleet.project, name, cluster);
   if (delivery.kind === 'apply') return record.native ?? [];
 
   const exported = sharedObjectsIn(await fleet.readFile(join(delivery.folder, name, NATIVE)));

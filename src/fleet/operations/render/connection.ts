@@ -7,13 +7,13 @@ import type { Labels } from '#engine/kubernetes';
 import {
   CONNECTION_FIELDS,
   type DeclaredCluster,
-  isWithoutCluster,
   type Project,
-  portablePath,
   type WebhookSettings,
+  wayOf,
   webhookSettingsOf,
 } from '#fleet/project';
 import { type ClusterRecord, type Connection, connectionOf, isAudited } from '../documents/connection.ts';
+import { recordFolder } from '../documents/last-delivery.ts';
 import { needsNewSuffix, withNewSuffix } from '../documents/suffixes.ts';
 import { handWrittenIn } from '../objects/hand-written.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
@@ -118,11 +118,12 @@ function hasProof({
 
 /** Whether the next record gets `mayFailClosed` now. A record that has it keeps it in any case. */
 function recordsProof(input: RenderInput, declared: Connection): boolean {
-  // With `connect`, the user applies the webhooks. That stands for a proof only if they have asked to fail closed.
-  if (input.request.delivery.kind === 'by-hand') return input.request.settings.failClosed === true;
+  const { proof } = wayOf(input.request.delivery);
+  // That the user applies the webhooks stands for a proof only if they have asked to fail closed.
+  if (proof === 'user') return input.request.settings.failClosed === true;
 
-  // A sync that applies the objects records the proof later, after its probe (deliver/apply.ts).
-  return input.given.isExport && failsClosedNow(input, declared);
+  // A delivery with its own probe records the proof after that (deliver/apply.ts).
+  return proof === 'earlier-probe' && failsClosedNow(input, declared);
 }
 
 /** Builds the cluster's next record, except for what depends on the routing. `render` adds that. */
@@ -157,9 +158,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
     ...(isAudited(settings) && project.ownerLabel !== undefined && { ownerLabel: project.ownerLabel }),
     ...(settings.reports && { hadReports: true }),
     ...(uid && { uid }),
-    ...(delivery.kind === 'export' && { out: portablePath(project.folder, delivery.folder) }),
-    // Asking for the URL of an exported cluster does not end its export.
-    ...(isWithoutCluster(delivery) && known.out !== undefined && { out: known.out }),
+    ...recordFolder(project, delivery, known),
     ...(applied !== undefined && second === undefined && { applied }),
     ...(handWritten !== undefined && { handWritten }),
     ...(forgets && published.views.rollback && { forgotten: published.views.rollback.digest }),
@@ -168,7 +167,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
 
 /** Decides `suffixes` of the next record. Nobody renews the URLs of a file of `connect`, or of hand-written webhooks. */
 function nextSuffixes({ request, observed: { installed }, now }: RenderInput, known: ClusterRecord): ClusterRecord {
-  if (request.delivery.kind === 'by-hand' || installed?.routings.includes(undefined)) return {};
+  if (!wayOf(request.delivery).renewsUrls || installed?.routings.includes(undefined)) return {};
 
   const seen = installed?.suffixes ?? [];
   if (request.newSuffix && needsNewSuffix(known, seen, now)) return withNewSuffix(known, seen, request.newSuffix, now);

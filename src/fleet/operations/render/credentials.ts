@@ -1,6 +1,6 @@
 /** Which tokens and keys the function accepts for a cluster, and when a rotation ends the old ones. */
 
-import type { ClusterCredential } from '#fleet/project';
+import { type ClusterCredential, wayOf } from '#fleet/project';
 
 import { connectionOf, senderKeyOf } from '../documents/connection.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -89,16 +89,17 @@ function joinedCredentials(
  * `credentials: []`. Its sender then writes to the bucket again.
  */
 function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCredentials {
-  const { request, published, observed, given, secrets } = input;
+  const { request, published, observed, secrets } = input;
   const { senderKey, derivedKey } = secrets;
   const wasRotating = connectionOf(request.name, published.documents.last).isRotating === true;
 
   // After an export, somebody else applies the webhooks, so the old token ends only once the new one is seen in use.
   // Where the new webhooks take effect at once, the old token ends after the probe through them.
-  const hasEnded = wasRotating && given.isExport && usesOnly(observed, secrets.tokens.at(-1));
+  const endsOnceSeen = wayOf(request.delivery).endsOldToken === 'once-seen';
+  const hasEnded = wasRotating && endsOnceSeen && usesOnly(observed, secrets.tokens.at(-1));
   const tokens = hasEnded ? secrets.tokens.slice(-1) : secrets.tokens;
   const isRotating = (request.rotates === true || wasRotating) && tokens.length > 1;
-  const waitsForReport = isRotating && given.isExport && request.settings.sender === true;
+  const waitsForReport = isRotating && endsOnceSeen && request.settings.sender === true;
 
   return {
     tokens,

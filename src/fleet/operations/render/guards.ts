@@ -10,7 +10,7 @@ import { type Diagnostic, InputError } from '#engine/diagnostics';
 import { minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { isExcluded } from '#engine/webhook';
-import { type FactsMode, isAddress } from '#fleet/project';
+import { type FactsMode, isAddress, wayOf } from '#fleet/project';
 import { isSecret, scopeOf } from '#runtime/facts';
 import { FACTS_MAX_AGE_SECONDS } from '#snapshots';
 import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
@@ -131,7 +131,7 @@ export function renderingWarnings(
     ...switchWarning(input, connection, view),
     ...kubeSystemWarning(connection),
     ...keptForRollback(made, view),
-    ...(isByHand ? [] : nativeCopies.leftOut.map(notNative)),
+    ...(wayOf(request.delivery).nativeCopies === 'never' ? [] : nativeCopies.leftOut.map(notNative)),
     ...senderWarning(input, wanted, made.routing, view),
     ...rotationWarning(input, connection),
   ];
@@ -215,7 +215,7 @@ function senderWarning(
   if (!isNeeded || hasReported || (facts.areDelivered && facts.hasSender)) return [];
 
   const refusing = facts.source === 'snapshot' ? refusingForOldFacts(routing, view) : [];
-  if (request.delivery.kind === 'by-hand' && refusing.length === 0) return [];
+  if (!wayOf(request.delivery).deploysPods && refusing.length === 0) return [];
 
   const effect = facts.source === 'snapshot' ? 'its snapshot of facts goes stale' : 'nothing probes it';
   const refusals = `and from ${FACTS_MAX_AGE_SECONDS / 60} minutes after the last upload, compliant requests are refused by ${someOf(refusing, 'policies')}`;
@@ -237,14 +237,14 @@ function senderWarning(
 }
 
 /** Warns that `--rotate` does nothing for a joined cluster, or that an export has left the old token valid. */
-function rotationWarning({ request, given }: RenderInput, connection: Connection): readonly Diagnostic[] {
+function rotationWarning({ request }: RenderInput, connection: Connection): readonly Diagnostic[] {
   const { name, credentials, rotates } = request;
   const warning = (code: string, message: string, help: string): readonly Diagnostic[] => [
     { severity: 'warning', code, message, help },
   ];
   if (credentials.kind === 'joined')
     return rotates ? warning('own-credentials', 'it makes its own token', `run \`postern join ${name} --rotate\``) : [];
-  if (!connection.isRotating || !given.isExport) return [];
+  if (!connection.isRotating || wayOf(request.delivery).endsOldToken !== 'once-seen') return [];
 
   const nextStep = connection.sender
     ? 'sync again once its sender has seen the new one in the cluster'

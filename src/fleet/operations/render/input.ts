@@ -67,6 +67,8 @@ export interface ClusterRequest extends ClusterMode {
   readonly allowAnyLoss?: boolean;
   /** The command publishes the checkout's policies to the cluster's channel. */
   readonly isChannelPublished?: boolean;
+  /** A direct sync creates no native binding of a suspended policy. */
+  readonly keepsSuspensions?: boolean;
   /** Replaces the webhooks of another project. */
   readonly takesOver?: boolean;
   /** `--forget-previous`: the webhooks need not cover the previous revision. */
@@ -129,11 +131,6 @@ export interface Preconditions {
   readonly isProved: boolean;
   /** The facts that the function can get. `any`: whichever the objects need. */
   readonly facts: 'any' | { readonly scope: FactsScope; readonly isStale: boolean } | undefined;
-  /**
-   * Flux or Argo CD applies the objects, at any later time. Until then the cluster can take the result of any earlier
-   * render.
-   */
-  readonly isExport: boolean;
   /** The webhooks of an export's last render, and their routing. */
   readonly lastRendered?: { readonly installed: Installed; readonly routing: FleetRouting | undefined };
   /** The namespaces in which an export's last render has Roles. */

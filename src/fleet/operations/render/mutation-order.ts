@@ -16,6 +16,7 @@ import {
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupsOf } from '#engine/values';
+import { wayOf } from '#fleet/project';
 import { type Connection, connectionOf } from '../documents/connection.ts';
 import { earlyConfigurations, hasBothNames, mutatingName } from '../objects/installed.ts';
 import { ORDER_PAGE } from '../objects/neighbours.ts';
@@ -44,9 +45,8 @@ export function isSwitchingOrder(input: RenderInput, connection: Connection): bo
 export function waitsForNativeCopies(input: RenderInput): boolean {
   const { request, published, observed, given } = input;
   const isWanted = wantedSettings(input).mutateFirst;
-  // Only an export has to wait, because Flux or Argo CD applies the objects later. A sync with access
-  // applies the native copies first by itself (deliver/apply.ts).
-  if (!isWanted || !given.isExport || connectionOf(request.name, published.documents.before).mutateFirst) return false;
+  if (!isWanted || wayOf(request.delivery).nativeCopies !== 'together') return false;
+  if (connectionOf(request.name, published.documents.before).mutateFirst) return false;
 
   return (observed.natives ?? given.exportedNatives ?? []).some(mayDenyFirstConfiguration);
 }

@@ -9,6 +9,7 @@
 import { referenceOf } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import { isList, type JsonObject, objectsAt } from '#engine/values';
+import { wayOf } from '#fleet/project';
 import { FACTS_ACCOUNT, rule } from '#runtime/facts/reader-rights.ts';
 import { mayLackNamespace } from '#snapshots';
 import type { FactsSource } from '../installation/installation.ts';
@@ -40,8 +41,8 @@ export function unseenNamespaces(
 /**
  * Whether only the sender's snapshot can tell which namespaces exist, because an export has no access to the cluster.
  */
-export function isReportedBySender({ given }: RenderInput, source: FactsSource): boolean {
-  return given.isExport && source === 'snapshot';
+export function isReportedBySender({ request }: RenderInput, source: FactsSource): boolean {
+  return wayOf(request.delivery).needsNamespaceReport && source === 'snapshot';
 }
 
 /**

@@ -7,6 +7,7 @@ import { webhookSettingsOf } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
+import { recordedWayOf } from '../documents/last-delivery.ts';
 import type { Fleet } from '../fleet.ts';
 import { wantedNativeCopies } from '../installation/native-copies.ts';
 import { waitsForProbeWarning } from './default-warnings.ts';
@@ -50,7 +51,7 @@ export async function outageRisksIn(
 function waitsForProbe({ project }: Fleet, name: string, cluster: Cluster): boolean {
   const { failClosed, record } = connectionOf(name, cluster);
   const settings = declaredIn(project, name);
-  const isLeftOpen =
-    failClosed === undefined && record.out !== undefined && record.hasDefaults && !record.mayFailClosed;
+  const needsEarlierProbe = recordedWayOf(record).proof === 'earlier-probe';
+  const isLeftOpen = failClosed === undefined && needsEarlierProbe && record.hasDefaults && !record.mayFailClosed;
   return Boolean(isLeftOpen && settings && webhookSettingsOf(project, settings).failClosed);
 }

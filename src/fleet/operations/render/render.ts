@@ -7,6 +7,7 @@ import { referenceOf, referenceText } from '#cluster-client';
 import { PREFILTER_SINCE } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
+import { wayOf } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { holdsScope, joinScopes } from '#runtime/facts';
 import { reportAccessOf } from '../audit/report-rights.ts';
@@ -152,7 +153,7 @@ function getsSender(
 ): boolean {
   const { request, project } = input;
   if (request.settings.sender && canDeploySender(project, credentials.keys !== undefined)) return true;
-  if (project.image === undefined && request.delivery.kind !== 'by-hand') return false;
+  if (project.image === undefined && wayOf(request.delivery).deploysPods) return false;
 
   // Make a routing without its prefilter, only to see whether it needs facts.
   const { installation, routings } = designOf(withoutFilters(input), connection, credentials, kubernetes);
@@ -170,7 +171,6 @@ function recordOf(
       documents: { before },
     },
     observed,
-    given,
   }: RenderInput,
   design: Design,
 ): ClusterRecord {
@@ -194,7 +194,7 @@ function recordOf(
     ...(usesKey && credentials.derivedKey && { factsSalt: credentials.derivedKey.salt }),
     ...(connection.sender && { senderKey: credentials.senderKey }),
     // deliver/write-files.ts removes this mark when it writes the routing's webhooks.
-    ...(given.isExport && isInNoFile && routings.at(-1)?.facts && { unwritten: made.id }),
+    ...(wayOf(request.delivery).stagesFacts && isInNoFile && routings.at(-1)?.facts && { unwritten: made.id }),
     // Objects that are no longer wanted stay listed until a delivery has deleted them.
     rights: joinReferences(objects, connection.record.rights),
   };
@@ -239,10 +239,11 @@ function wantedFacts(
 ): WantedFacts {
   const { request, project, published, given } = input;
   const { source } = installation;
+  const { stagesFacts, deploysPods } = wayOf(request.delivery);
   // An export grants rights only for the routings in its files: a cluster that still has older webhooks also has the
   // older files' rights. A sync with access grants them for all routings of the document.
   const inFiles = [made.id, ...(stage.keepsWebhooks ? (given.lastRendered?.installed.routings ?? []) : [])];
-  const served = given.isExport ? routings.filter(({ routing }) => inFiles.includes(routing)) : routings;
+  const served = stagesFacts ? routings.filter(({ routing }) => inFiles.includes(routing)) : routings;
   const needed = providedScope(served, connection.secretParams);
   const previouslyNeeded = providedScope(published.documents.before?.routings ?? [], connection.secretParams);
 
@@ -266,7 +267,7 @@ function wantedFacts(
     unseenNamespaces: unseen,
     secrets: installedSecrets(installation),
     hasSender: hasSenderManifests(installation),
-    areDelivered: source === 'live' || (project.image !== undefined && request.delivery.kind !== 'by-hand'),
+    areDelivered: source === 'live' || (project.image !== undefined && deploysPods),
     interim: withOldRights?.filter((object) => kept.has(referenceText(referenceOf(object)))),
   };
 }

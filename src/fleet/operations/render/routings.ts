@@ -3,7 +3,7 @@
 import { caBundleLengthOf, type RoutingOptions } from '#compiler/webhook';
 import { activeExceptions, viewOf } from '#engine/policy';
 import { DAY_MS } from '#engine/values';
-import { isWithoutCluster } from '#fleet/project';
+import { wayOf } from '#fleet/project';
 import { type ClusterRouting, urlRoutingOf } from '#runtime/bundle';
 import { type FactsScope, holdsScope, isEmptyScope, isSecret, joinScopes, scopeOf } from '#runtime/facts';
 import type { LoadedView, MakeRouting } from '../bundles/archive.ts';
@@ -172,18 +172,16 @@ function newestPin(
   };
 }
 
-/**
- * Notes in a pin when its routing was written to a file, which somebody may apply much later. An export notes only the
- * first time, because running it again must change nothing.
- */
-function withExportTime({ request, given, now }: RenderInput, pin: ClusterRouting): ClusterRouting {
-  const isWrittenNow = request.delivery.kind === 'by-hand' || (given.isExport && pin.exportedAt === undefined);
+/** Notes in a pin when its routing was written to a file, which somebody may apply much later. */
+function withExportTime({ request, now }: RenderInput, pin: ClusterRouting): ClusterRouting {
+  const { notesFile } = wayOf(request.delivery);
+  const isWrittenNow = notesFile === 'always' || (notesFile === 'once' && pin.exportedAt === undefined);
   return isWrittenNow ? { ...pin, exportedAt: iso(now) } : pin;
 }
 
 /** Whether a cluster may still call an older routing that it was not seen to use. */
 function mayStillCall(
-  { request, published, observed, given, now }: RenderInput,
+  { request, published, observed, now }: RenderInput,
   pin: ClusterRouting,
   newest: string,
 ): boolean {
@@ -196,8 +194,7 @@ function mayStillCall(
 
   // `--forget-previous` gives up older files, but only for a cluster that was seen.
   if (request.forgets) return observed.installed === undefined;
-  // Flux or Argo CD can be paused for any time, and a cluster that was not read can have any routing.
-  if (given.isExport || isWithoutCluster(request.delivery)) return true;
+  if (wayOf(request.delivery).keepsOldRoutings) return true;
 
   // The routing that the last sync replaced stays until the next change, because other API servers of the cluster may
   // lag.

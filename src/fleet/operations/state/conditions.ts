@@ -3,6 +3,7 @@
  * print the result.
  */
 
+import { wayOf } from '#fleet/project';
 import type { ProbeReport } from '#runtime/admission';
 import { isExpired } from '../documents/channels.ts';
 import { declaredIn } from '../documents/connection.ts';
@@ -53,7 +54,7 @@ function ranked(problems: readonly (readonly [ConditionType, Problem | undefined
 /** Adds to a pending change that the cluster does not answer, because the advised command would then fail too. */
 function withReach(problem: Problem | undefined, { delivery, observed }: ObservedCluster): Problem | undefined {
   const { installed, reported, probed } = observed;
-  const isOutOfReach = delivery.kind === 'apply' && !installed && !reported && probed?.kind === 'unknown';
+  const isOutOfReach = wayOf(delivery).proof === 'own-probe' && !installed && !reported && probed?.kind === 'unknown';
   if (problem?.state !== 'pending' || !isOutOfReach) return problem;
   return { ...problem, reason: `${problem.reason}. This machine cannot reach it: ${probed.reason}` };
 }
@@ -104,7 +105,7 @@ function probeProblem({ cluster, delivery, observed, fix, functionProblem }: Obs
   // A probe that did not call the function (`uncalled`) is left to the condition `webhooks`.
   if (probed.kind !== 'unknown') return undefined;
 
-  const isOutOfReach = !installed && !reported && delivery.kind === 'export';
+  const isOutOfReach = !installed && !reported && wayOf(delivery).proof === 'earlier-probe';
   return unverified(
     isOutOfReach
       ? 'this machine cannot reach it, and it has no sender: check its `context` in postern.yaml, or set `sender: true`'

@@ -1,7 +1,9 @@
 /** Finds objects in which postern's field manager keeps Flux or Argo CD from removing fields, and says how to end that. */
+
 import { shellCommand } from '#authoring/output';
 import { findLeftoverManager, referenceOf, referenceText } from '#cluster-client';
 import { type JsonObject, stringAt, stringifyJson } from '#engine/values';
+import { wayOf } from '#fleet/project';
 import { connectionOf, serviceReference } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { wantedNativeCopies } from '../installation/native-copies.ts';
@@ -21,7 +23,7 @@ export async function readLeftoverProblem(fleet: Fleet, state: ObservedClusterSt
   const { delivery, observed } = state;
   const objects = [...(observed.installed?.configurations ?? []).map(configurationAsJson), ...(observed.natives ?? [])];
   const shared = objects.filter((object) => findLeftoverManager(object, {}) !== undefined);
-  if (delivery.kind !== 'export' || shared.length === 0) return undefined;
+  if (wayOf(delivery).replacesObjects || shared.length === 0) return undefined;
 
   const wanted = indexObjects(await readWantedObjects(fleet, state));
   const affected = shared.flatMap((object) => {

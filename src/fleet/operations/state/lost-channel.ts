@@ -2,14 +2,14 @@
  * Recognises a channel that the store has lost. Only the store knows what was promoted to a channel, so a sync that
  * made it again would give its clusters the newest policies of the files.
  */
-import { join } from 'node:path';
+
 import type { SyncDelivery } from '#fleet/project';
 import { readChannel } from '#runtime/bundle';
 import { readCluster, wasRemoved } from '../documents/clusters.ts';
 import { declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { WEBHOOKS } from '../gitops/folder.ts';
 import { installedIn } from '../objects/installed.ts';
+import { targetOf } from '../target/target.ts';
 import { otherOwnerOf } from './owner.ts';
 
 const STEPS = 'docs/operate/recovery.md#the-bucket-is-lost-or-restored';
@@ -35,10 +35,10 @@ export async function lostChannelProblem(
 
 /** Whether a cluster, or its exported folder, has this project's webhooks. False if the cluster cannot be read. */
 async function hasOwnWebhooks(fleet: Fleet, name: string, delivery: SyncDelivery): Promise<boolean> {
-  if (delivery.kind === 'export') return (await fleet.readFile(join(delivery.folder, name, WEBHOOKS))) !== undefined;
+  const target = targetOf(fleet, delivery, name, declaredIn(fleet.project, name)?.context);
+  if (!(await target.hasWebhooks())) return false;
 
-  const client = fleet.cluster(declaredIn(fleet.project, name)?.context ?? name);
-  const installed = await installedIn(client, name).catch(() => undefined);
-  if (!installed || installed.configurations.length === 0) return false;
-  return (await otherOwnerOf(fleet, client, name, installed)) === undefined;
+  // Only a cluster can belong to another project.
+  const { client } = target;
+  return !client || (await otherOwnerOf(fleet, client, name, await installedIn(client, name))) === undefined;
 }

@@ -6,12 +6,14 @@
 import { type ClusterClient, hasCode, referenceOf } from '#cluster-client';
 import { webhooksOf } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
+import { wayOf } from '#fleet/project';
 import { PROBE_FORMAT } from '#runtime/admission';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
 import { readRetired } from '#runtime/serve';
-import { connectionOf, declaredIn, lastDeliveryOf } from '../documents/connection.ts';
+import { connectionOf, declaredIn } from '../documents/connection.ts';
 import { hasOwnFailMode } from '../documents/connection-summary.ts';
 import type { FunctionAnswer } from '../documents/deployed.ts';
+import { lastSyncOf } from '../documents/last-delivery.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
 import { areNativeCopiesDue, wantedNativeCopies } from '../installation/native-copies.ts';
@@ -61,9 +63,9 @@ const APPLY_FILES = 'commit its newest files, and let Flux or Argo CD apply them
 export async function readState(fleet: Fleet, request: StateRequest): Promise<ObservedClusterState> {
   const { name, cluster, channel, functionOutage, functionFailure } = request;
   const observed = await observeCluster(fleet, request);
-  const delivery = lastDeliveryOf(fleet.project, name, cluster);
+  const delivery = lastSyncOf(fleet.project, name, cluster);
   const lacksFiles =
-    delivery.kind === 'export' && observed.installed !== undefined && lacksNewestFiles(request, observed.installed);
+    !wayOf(delivery).appliesAtOnce && observed.installed !== undefined && lacksNewestFiles(request, observed.installed);
   // A function behind a Service need not be reachable from this machine. The one behind a local copy must be.
   const isBehindService = connectionOf(name, cluster).service && !declaredIn(fleet.project, name)?.localCopy;
   const state = {

@@ -3,6 +3,7 @@
 import { shellCommand } from '#authoring/output';
 import { referenceOf } from '#cluster-client';
 import { listAt, plural } from '#engine/values';
+import { wayOf } from '#fleet/project';
 import { contextOf } from '../documents/connection.ts';
 import { configurationNames, generatedIn, handWrittenIn, usesOnlyHandWritten } from '../objects/hand-written.ts';
 import { isMutatingCopy } from '../objects/installed.ts';
@@ -44,7 +45,7 @@ export function suspensionText(state: ObservedClusterState): string {
   }
 
   // After a direct suspension the files are right already, and only their next apply ends it.
-  const resume = delivery.kind === 'export' ? '. If you have paused Flux or Argo CD, resume it' : '';
+  const resume = wayOf(delivery).appliesAtOnce ? '' : '. If you have paused Flux or Argo CD, resume it';
   const doubt = state.observed.natives ? '' : ', unless a native copy is left, which could not be checked';
   return `it admits everything since \`postern suspend\`${doubt}: ${fix}${resume}`;
 }

@@ -3,7 +3,7 @@
 import { oneLine, shellCommand } from '#authoring/output';
 import { referenceText } from '#cluster-client';
 import { PROBE_WEBHOOK } from '#compiler/webhook';
-import { missingDefaults, storedWebhookSettings } from '#fleet/project';
+import { missingDefaults, storedWebhookSettings, wayOf } from '#fleet/project';
 import type { ProbeReport } from '#runtime/admission';
 import { isInEffect, pinFor } from '#runtime/bundle';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
@@ -156,7 +156,7 @@ function nativeCopyFix({ cluster, now, fix }: ObservedClusterState): string {
 function editText(state: ObservedClusterState, edit: WebhookEdit): string {
   const { kind, name, additions } = edit;
   const what = describeEdit(edit);
-  if (state.delivery.kind !== 'export' || additions.length === 0) return `${what}: ${restoreFix(state)}`;
+  if (wayOf(state.delivery).replacesObjects || additions.length === 0) return `${what}: ${restoreFix(state)}`;
 
   // Backwards, because a removal shifts the later items of a list.
   const patch = JSON.stringify(additions.toReversed().map((path) => ({ op: 'remove', path })));
@@ -166,9 +166,8 @@ function editText(state: ObservedClusterState, edit: WebhookEdit): string {
 
 /** Says how to get the webhooks back. If the files are right already, a sync alone changes nothing. */
 function restoreFix(state: ObservedClusterState): string {
-  return state.delivery.kind === 'export' && !state.lacksFiles
-    ? `let Flux or Argo CD apply its files again. If those were edited, ${state.fix}`
-    : state.fix;
+  if (wayOf(state.delivery).appliesAtOnce || state.lacksFiles) return state.fix;
+  return `let Flux or Argo CD apply its files again. If those were edited, ${state.fix}`;
 }
 
 /**
@@ -194,7 +193,7 @@ function lacksDefaults({ project, name, cluster }: ObservedClusterState): boolea
 
 /** Completes "revision 5 needs …". */
 function missingWebhooks({ name, cluster, delivery, wanted, newest, fix }: ObservedClusterState): string {
-  if (delivery.kind === 'apply') return `new webhooks: ${fix}`;
+  if (wayOf(delivery).appliesAtOnce) return `new webhooks: ${fix}`;
 
   const { unwritten } = connectionOf(name, cluster).record;
   if (unwritten) return `new webhooks: ${fix}. They wait for facts, so ${CHECK_FILES}`;

@@ -1,6 +1,6 @@
 /** Turns what a command asks of the fleet into one request for each cluster. */
 
-import { type DeclaredCluster, hasAccess, modeOf } from '#fleet/project';
+import { type DeclaredCluster, modeOf, wayOf } from '#fleet/project';
 import { askFunction } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 import type { ClusterRequest } from '../render/input.ts';
@@ -14,8 +14,8 @@ export async function clusterRequests(
   published: readonly string[] = [],
 ): Promise<readonly ClusterRequest[]> {
   const { delivery, isDryRun = false, rotates = false, forgets = false, takesOver = false } = job;
-  const { noPublish = false, allowAnyLoss = false } = job;
-  const deploysPods = hasAccess(delivery) && fleet.project.image !== undefined;
+  const { noPublish = false, allowAnyLoss = false, keepsSuspensions = false } = job;
+  const deploysPods = wayOf(delivery).appliesAtOnce && fleet.project.image !== undefined;
   const hasStoreRoutes = deploysPods && (await askFunction(fleet)).kind === 'answered';
 
   return clusters.map(([name, settings]) => ({
@@ -27,6 +27,7 @@ export async function clusterRequests(
     noPublish,
     forgets,
     takesOver,
+    keepsSuspensions,
     allowAnyLoss,
     isChannelPublished: published.includes(settings.channel ?? fleet.project.channel),
     hasStoreRoutes,

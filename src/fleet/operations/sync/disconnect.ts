@@ -3,7 +3,6 @@
  * objects from the cluster.
  */
 
-import { join } from 'node:path';
 import { ClusterError, type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
@@ -12,12 +11,12 @@ import { type Cluster, clusterKey } from '#runtime/bundle';
 import { FACTS_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 import { updateRecord } from '../deliver/record.ts';
 import { changeCluster, existingCluster } from '../documents/clusters.ts';
-import { connectionOf, contextOf, declaredIn, lastDeliveryOf, senderKeyOf } from '../documents/connection.ts';
+import { connectionOf, contextOf, declaredIn, senderKeyOf } from '../documents/connection.ts';
+import { lastSyncOf } from '../documents/last-delivery.ts';
 import { readReport } from '../documents/reports.ts';
 import { priorityObjects } from '../facts/priority.ts';
 import { liveRights } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
-import { removeExport } from '../gitops/folder.ts';
 import { deliveryFor, leavingFix } from '../hints.ts';
 import {
   allWebhooks,
@@ -40,6 +39,7 @@ import { observeInStore } from '../observe/in-store.ts';
 import { senderKey } from '../pods/sender.ts';
 import { throughGate } from '../publish/gate.ts';
 import { otherOwnerError, otherOwnerOf } from '../state/owner.ts';
+import { targetOf } from '../target/target.ts';
 
 export interface Disconnection {
   readonly isDone: boolean;
@@ -81,10 +81,8 @@ export function disconnectCluster(
 
     await changeCluster(fleet.store, name, cluster, { removed: true });
     const delivery = deliveryFor(fleet.project, [[name, cluster]]);
-    if (delivery.kind === 'export' && !declaredIn(fleet.project, name)) {
-      const folder = join(delivery.folder, name);
-      if (await removeExport(fleet, folder)) fleet.notify(`removed ${folder}; commit that`);
-    }
+    const folder = !declaredIn(fleet.project, name) && (await targetOf(fleet, delivery, name, context).removeFiles());
+    if (folder) fleet.notify(`removed ${folder}; commit that`);
 
     const { native = [] } = connectionOf(name, cluster).record;
     // A renamed cluster still uses these objects.
@@ -175,7 +173,7 @@ async function lookBeforeLeaving(
     return await observeIdentified(fleet, name, cluster, context);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    if (hasAccess(lastDeliveryOf(fleet.project, name, cluster)))
+    if (hasAccess(lastSyncOf(fleet.project, name, cluster)))
       throw new ClusterError(
         error.code,
         `${error.message}. Without access, have its webhooks deleted, and add --force`,

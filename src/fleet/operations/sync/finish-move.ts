@@ -9,14 +9,15 @@ import type { DeclaredCluster } from '#fleet/project';
 import { type Channel, type Cluster, clusterKey } from '#runtime/bundle';
 import { existingChannel } from '../documents/channels.ts';
 import { existingCluster, readClusters } from '../documents/clusters.ts';
-import { declaredIn, isSyncedDirectly } from '../documents/connection.ts';
+import { declaredIn } from '../documents/connection.ts';
+import { isSyncedDirectly } from '../documents/last-delivery.ts';
 import { withLease } from '../documents/lease.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { MovePlan } from '../publish/move.ts';
 import { without } from '../without.ts';
 import { clusterRequests } from './cluster-requests.ts';
 import { unrenewedFactsProblem } from './new-refusals.ts';
-import { KEEPING_SUSPENSIONS, refuseOtherChanges, UNSYNCED } from './only-revision.ts';
+import { refuseOtherChanges, UNSYNCED } from './only-revision.ts';
 import { type ClusterResult, failureResult, syncClusters } from './sync-clusters.ts';
 
 /** A cluster that a move should update. */
@@ -119,17 +120,12 @@ async function deliver(
   clusters: readonly DirectCluster[],
   isDryRun: boolean,
 ): Promise<readonly ClusterResult[]> {
-  const job = { delivery: { kind: 'apply' }, noPublish: true, isDryRun } as const;
+  const job = { delivery: { kind: 'apply' }, noPublish: true, keepsSuspensions: true, isDryRun } as const;
   const declarations = clusters.map(({ name, settings }) => [name, settings] as const);
   const requests = await clusterRequests(fleet, job, declarations);
 
   return syncClusters(
     fleet,
-    requests.map((request) => ({
-      request,
-      channel,
-      delivery: KEEPING_SUSPENSIONS,
-      guard: (plan) => refuseOtherChanges(fleet, plan),
-    })),
+    requests.map((request) => ({ request, channel, guard: (plan) => refuseOtherChanges(fleet, plan) })),
   );
 }

@@ -2,13 +2,13 @@
  * Finds the params of a cluster that a param in a file begins to hide. A binding that finds a param in the bundle no
  * longer asks the cluster, so what the cluster's params forbade is then admitted.
  */
+
 import pMap from 'p-map';
 import { someOf } from '#authoring/output';
 import { objectReferenceText, referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { allPolicies, type CompiledPolicies, viewOf } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
-import { hasAccess } from '#fleet/project';
 import { BundleError, type Channel, canonicalJson } from '#runtime/bundle';
 import { answerFrom, FactError, type ParamScope, paramNeedOf, paramScopeOf } from '#runtime/facts';
 import { paramQuery, readStored } from '#snapshots';
@@ -16,6 +16,7 @@ import { unlessLost } from '../bundles/archive.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
+import { targetOf } from '../target/target.ts';
 import { without } from '../without.ts';
 import { type ClusterChange, listChanges } from './new-refusals.ts';
 import type { SyncJob } from './plan-channels.ts';
@@ -123,7 +124,8 @@ async function readParams(
   scope: ParamScope,
 ): Promise<readonly JsonObject[] | undefined> {
   try {
-    if (settings && hasAccess(delivery)) return await fleet.cluster(settings.context ?? name).list(paramQuery(scope));
+    const client = settings && targetOf(fleet, delivery, name, settings.context).client;
+    if (client) return await client.list(paramQuery(scope));
 
     const snapshot = cluster?.facts?.source === 'snapshot' ? await readStored(fleet.store, name, cluster) : undefined;
     if (!snapshot) return undefined;

@@ -2,20 +2,18 @@
  * The guard `failingPolicy` for each cluster of a sync. It compares what a cluster enforces with what it will, so it
  * also sees the harm of a new label, another channel or `failClosed`.
  */
-import { join } from 'node:path';
+
 import pMap from 'p-map';
 import { someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
 import { viewOf } from '#engine/policy';
 import { groupBy } from '#engine/values';
-import { type DeclaredCluster, hasAccess, modeOf, type SyncDelivery, webhookSettingsOf } from '#fleet/project';
+import { type DeclaredCluster, modeOf, type SyncDelivery, wayOf, webhookSettingsOf } from '#fleet/project';
 import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
 import { connectionOf, namespacesWithoutPolicies } from '../documents/connection.ts';
 import { defaultsForSync } from '../documents/defaults.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { WEBHOOKS } from '../gitops/folder.ts';
-import { installedIn } from '../objects/installed.ts';
 import { probeCluster } from '../observe/probe.ts';
 import { isInOutage } from '../plan/outage.ts';
 import { secretsFor } from '../plan/secrets.ts';
@@ -23,6 +21,7 @@ import { failureError } from '../publish/failing-policies.ts';
 import { guardStops } from '../publish/guards.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
+import { targetOf } from '../target/target.ts';
 import { type Enforcement, findLostParams, findNewErrors, type Refusal } from './cluster-refusals.ts';
 import { type PlannedChannels, type SyncJob, syncWayOf } from './plan-channels.ts';
 import type { ClusterSelection } from './select-clusters.ts';
@@ -153,7 +152,8 @@ async function findRefusals(fleet: Fleet, job: SyncJob, change: ClusterChange): 
     ...(settings ? await findUnrenewedFacts(fleet, delivery, { name, cluster, settings }, before, state) : []),
   ];
 
-  const reader = settings && hasAccess(delivery) ? fleet.cluster(settings.context ?? name) : undefined;
+  const target = targetOf(fleet, delivery, name, settings?.context);
+  const reader = settings && target.client;
   const excluded = settings ? namespacesWithoutPolicies(fleet.project, settings) : [];
   const lostParams = await findLostParams(before, after, reader, excluded);
 
@@ -166,7 +166,7 @@ async function findRefusals(fleet: Fleet, job: SyncJob, change: ClusterChange): 
   // The params of a new cluster often arrive after postern does. If the store has only lost the cluster, nobody can
   // tell what it ran, and it is without enforcement until this sync ends.
   const inDoubt = (refusal: Refusal): Refusal => ({ ...refusal, isCertain: false });
-  const isLost = errors.length > 0 && (await mayHaveWebhooks(fleet, delivery, name, reader));
+  const isLost = errors.length > 0 && (await target.hasWebhooks()) !== false;
   return [...(isLost ? errors.map(inDoubt) : errors), ...lostParams.map(inDoubt)];
 }
 
@@ -199,23 +199,10 @@ async function lacksProof(
 ): Promise<boolean> {
   const { record } = connectionOf(name, cluster);
   const mayGetProof = settings?.sender || settings?.failClosedWithoutProof || record.hasSender || record.mayFailClosed;
-  if (hasAccess(delivery) || mayGetProof) return false;
+  if (wayOf(delivery).proof === 'own-probe' || mayGetProof) return false;
 
   const probed = cluster && (await probeCluster(fleet.cluster(settings?.context ?? name), 'installed'));
   return probed?.kind !== 'answered' || probed.report.cluster !== name;
-}
-
-/** Whether a cluster, or its exported folder, has webhooks that call postern in its name. True if it cannot be read. */
-async function mayHaveWebhooks(
-  fleet: Fleet,
-  delivery: SyncDelivery,
-  name: string,
-  reader: ClusterReader | undefined,
-): Promise<boolean> {
-  if (delivery.kind === 'export') return (await fleet.readFile(join(delivery.folder, name, WEBHOOKS))) !== undefined;
-
-  const installed = reader && (await installedIn(reader, name).catch(() => undefined));
-  return installed?.configurations.length !== 0;
 }
 
 /**

@@ -5,29 +5,15 @@
 
 import { objectReferenceText, referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { viewOf } from '#engine/policy';
-import { type Cluster, canonicalJson, isInEffect } from '#runtime/bundle';
-import type { Delivery, DeliveryResult } from '../deliver/delivery.ts';
-import { TO_CLUSTER } from '../deliver/to-cluster.ts';
-import type { ClusterTarget } from '../diff/sides.ts';
+import { type Cluster, canonicalJson } from '#runtime/bundle';
 import { type Connection, connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
-import type { Plan, PlanBasis } from '../plan/plan.ts';
-import { copiedBindings } from '../publish/native-policies.ts';
+import type { Plan } from '../plan/plan.ts';
 import { readEdit } from '../state/read-edit.ts';
 import { describeEdit } from '../state/webhook-edit.ts';
 import { without } from '../without.ts';
-
-/** The delivery of a direct sync, except that it creates no native binding of a suspended policy. */
-export const KEEPING_SUSPENSIONS: Delivery<DeliveryResult> = {
-  ...TO_CLUSTER,
-  async inspect(fleet, observed, target) {
-    const basis = await TO_CLUSTER.inspect(fleet, observed, target);
-    return { ...basis, present: { ...basis.present, withheldBindings: listSuspendedBindings(basis, target) } };
-  },
-};
 
 export const UNSYNCED = 'postern.yaml has a change for it that is not synced';
 
@@ -82,21 +68,4 @@ function findUnsyncedChange(plan: Plan, before: Cluster): string | undefined {
     (object) => referenceOf(object).kind === 'Deployment' && present.objects?.has(objectReferenceText(object)),
   );
   return changesPod ? "the image or the settings of postern's Pods" : undefined;
-}
-
-/** Lists the native bindings of suspended policies that the cluster lacks. `suspend --policy` advises to delete them. */
-function listSuspendedBindings({ input, present }: PlanBasis, { nativeCopies }: ClusterTarget): readonly string[] {
-  const {
-    documents: { before },
-    views: { wanted },
-  } = input.published;
-  const suspensions = (before?.suspensions ?? []).filter((suspension) => isInEffect(suspension, input.now));
-  const absent = nativeCopies.objects.filter((object) => !present.objects?.has(objectReferenceText(object)));
-
-  const view = viewOf(wanted.compiled, wanted);
-  const references = absent.map(referenceOf);
-  return suspensions.flatMap(({ policy }) => [
-    ...copiedBindings(view, policy, references, 'mutate'),
-    ...copiedBindings(view, policy, references, 'validate'),
-  ]);
 }

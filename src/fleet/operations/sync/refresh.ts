@@ -2,10 +2,10 @@
  * `postern sync --refresh`: the sync that is safe on a schedule. An exception ends by itself in the function, but stays
  * in the prefilter and in native copies until a sync. And a promotion or a rollback leaves some clusters to a sync.
  */
-import { join } from 'node:path';
+
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
-import { deliveryTo, type SyncDelivery } from '#fleet/project';
+import { deliveryTo, type SyncDelivery, wayOf } from '#fleet/project';
 import { type Channel, type Cluster, isOlder, type Pin, pinFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { fetchBundle } from '../bundles/bundles.ts';
@@ -14,13 +14,12 @@ import { readClusters } from '../documents/clusters.ts';
 import { contextOf, declaredIn } from '../documents/connection.ts';
 import { isPromotion } from '../documents/revision-reasons.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { WAITING, WEBHOOKS } from '../gitops/folder.ts';
-import { webhooksIn } from '../gitops/webhooks-file.ts';
 import { areNativeCopiesDue } from '../installation/native-copies.ts';
 import { outageIn } from '../installation/outage.ts';
-import { type Installed, installedAmong, installedIn } from '../objects/installed.ts';
+import type { Installed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
+import { targetOf } from '../target/target.ts';
 import { unrenewedFactsProblem } from './new-refusals.ts';
 import { findHandEdit } from './only-revision.ts';
 import type { SyncRequest } from './plan-channels.ts';
@@ -46,9 +45,11 @@ export async function refreshRequest(fleet: Fleet, out: string | undefined): Pro
   const declared = [...clusters].filter(([name]) => declaredIn(project, name));
   const others = new Map<string, Installed>();
   const selectIfDue = async ([name, cluster]: readonly [string, Cluster]): Promise<readonly string[]> => {
-    const webhooks = await readWebhooks(fleet, name, cluster, delivery);
-    if (webhooks && (await isDue(fleet, name, cluster, delivery, webhooks))) return [name];
-    if (webhooks) others.set(name, webhooks);
+    const webhooks = await targetOf(fleet, delivery, name, contextOf(project, name, cluster)).readWebhooks();
+    // A cluster that does not answer may be suspended, and `doctor` reports it.
+    if (webhooks instanceof InputError) fleet.notify(`${name} is not refreshed: ${webhooks.message}`);
+    else if (await isDue(fleet, name, cluster, delivery, webhooks)) return [name];
+    else others.set(name, webhooks);
     return [];
   };
   const due = await pMap(declared, selectIfDue, IN_PARALLEL);
@@ -66,8 +67,7 @@ async function isDue(
 ): Promise<boolean> {
   if (isSuspended(webhooks)) return false;
 
-  const isWaiting =
-    delivery.kind === 'export' && (await fleet.readFile(join(delivery.folder, name, WAITING))) !== undefined;
+  const isWaiting = await targetOf(fleet, delivery, name, contextOf(fleet.project, name, cluster)).isWaiting();
   const [routing] = webhooks.routings;
   if (isWaiting || routing === undefined) return isWaiting;
 
@@ -75,7 +75,9 @@ async function isDue(
   const pin = pinFor(channel, name, cluster, routing);
   if (!pin) return false;
 
-  const obstacle = delivery.kind === 'apply' ? await findUnrenewedPromotion(fleet, name, cluster, channel) : undefined;
+  // `promote` and `rollback` update only such clusters themselves.
+  const { appliesAtOnce } = wayOf(delivery);
+  const obstacle = appliesAtOnce ? await findUnrenewedPromotion(fleet, name, cluster, channel) : undefined;
   if (obstacle !== undefined) {
     fleet.notify(`${name} is not refreshed: ${obstacle}`);
     return false;
@@ -85,7 +87,7 @@ async function isDue(
   if (await hasExpiredException(fleet, name, cluster, served)) return true;
   if (!(await lacksMove(fleet, name, cluster, channel, served))) return false;
   // The move has left an edit alone, because it may be a step of an emergency.
-  return delivery.kind === 'export' || (await findHandEdit(fleet, name, cluster, webhooks)) === undefined;
+  return !appliesAtOnce || (await findHandEdit(fleet, name, cluster, webhooks)) === undefined;
 }
 
 /** Says why `promote` has left a cluster alone, if its revision would close it on facts that nobody renews. */
@@ -99,28 +101,6 @@ async function findUnrenewedPromotion(
 
   const settings = declaredIn(fleet.project, name) ?? {};
   return unrenewedFactsProblem(fleet, { name, cluster, settings, present: channel, next: channel });
-}
-
-/**
- * Reads a cluster's webhooks from its exported file, or through kubectl. Returns `undefined` for a cluster that does
- * not answer: it may be suspended, and `doctor` reports it.
- */
-async function readWebhooks(
-  fleet: Fleet,
-  name: string,
-  cluster: Cluster,
-  delivery: SyncDelivery,
-): Promise<Installed | undefined> {
-  switch (delivery.kind) {
-    case 'export':
-      return installedAmong(webhooksIn(await fleet.readFile(join(delivery.folder, name, WEBHOOKS))), name);
-    case 'apply':
-      return installedIn(fleet.cluster(contextOf(fleet.project, name, cluster)), name).catch((error: unknown) => {
-        if (!(error instanceof InputError)) throw error;
-        fleet.notify(`${name} is not refreshed: ${error.message}`);
-        return undefined;
-      });
-  }
 }
 
 /** Whether the prefilter of a routing, or the cluster's native copies, may still have an exception that has ended. */

@@ -14,9 +14,15 @@ import { isRecent } from '../observe/by-sender.ts';
 import type { SyncJob } from './plan-channels.ts';
 import type { ClusterResult } from './sync-clusters.ts';
 
-interface Removals {
-  /** Names of clusters. */
+/** The folder of an export, and the names of the clusters whose folders in it go. */
+interface RemovedFolders {
+  readonly out: string;
   readonly removed: readonly string[];
+}
+
+interface Removals {
+  /** Absent for a sync that writes no files. */
+  readonly folders?: RemovedFolders;
   /** A warning for each cluster that keeps its folder, because it still applies it. */
   readonly kept: readonly ClusterResult[];
   /**
@@ -58,9 +64,9 @@ export async function planRemovals(
   const kept: ClusterResult[] = [];
   const newNames: string[] = [];
 
-  if (delivery.kind !== 'export' || selector || only) return { removed, kept, newNames };
+  if (delivery.kind !== 'export') return { kept, newNames };
 
-  for (const name of await undeclaredFolders(fleet, delivery.folder)) {
+  for (const name of selector || only ? [] : await undeclaredFolders(fleet, delivery.folder)) {
     const cluster = stored.get(name);
     const found = cluster && !allowAnyLoss && (await reasonToKeep(fleet, name, cluster));
     if (!found) {
@@ -73,11 +79,11 @@ export async function planRemovals(
     if (found.newName !== undefined && !stored.has(found.newName)) newNames.push(found.newName);
   }
 
-  return { removed, kept, newNames };
+  return { folders: { out: delivery.folder, removed }, kept, newNames };
 }
 
-export async function removeFolders(fleet: Fleet, out: string, names: readonly string[]): Promise<void> {
-  for (const name of names) await removeExport(fleet, join(out, name), false);
+export async function removeFolders(fleet: Fleet, { out, removed }: RemovedFolders): Promise<void> {
+  for (const name of removed) await removeExport(fleet, join(out, name), false);
 }
 
 /**

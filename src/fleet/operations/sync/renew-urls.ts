@@ -7,7 +7,7 @@ import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import { HOUR_MS, type JsonObject, parseJson, stringifyJson } from '#engine/values';
 import { withoutSuffixes } from '#engine/webhook';
-import { deliveryTo, type SyncDelivery } from '#fleet/project';
+import { deliveryTo, type SyncDelivery, wayOf } from '#fleet/project';
 import { type Cluster, canonicalJson } from '#runtime/bundle';
 import { type Changes, changeLines } from '../diff/diff.ts';
 import { existingChannel } from '../documents/channels.ts';
@@ -23,7 +23,7 @@ import { observeInStore } from '../observe/in-store.ts';
 import type { Plan } from '../plan/plan.ts';
 import { without } from '../without.ts';
 import { clusterRequests } from './cluster-requests.ts';
-import { type ClusterJob, type ClusterResult, chooseDelivery, syncClusters } from './sync-clusters.ts';
+import { type ClusterJob, type ClusterResult, syncClusters } from './sync-clusters.ts';
 
 /**
  * Renews the URLs of those clusters that are due. `webhooks` has what each cluster, or its files, had just now. A row
@@ -70,7 +70,9 @@ async function isDue(
   const { channel } = await existingChannel(fleet.store, cluster.channel);
   if (fleet.now() - Date.parse(channel.createdAt) < HOUR_MS) return false;
 
-  const seen = delivery.kind === 'apply' ? delivered : (await observeInStore(fleet, name, cluster)).bySender?.installed;
+  const seen = wayOf(delivery).appliesAtOnce
+    ? delivered
+    : (await observeInStore(fleet, name, cluster)).bySender?.installed;
   return needsNewSuffix(record, seen?.suffixes ?? [], fleet.now());
 }
 
@@ -86,7 +88,6 @@ async function listJobs(
   const jobOf = async (request: ClusterJob['request']): Promise<ClusterJob> => ({
     request: { ...request, newSuffix: randomBytes(16).toString('hex') },
     channel: (await existingChannel(fleet.store, request.settings.channel ?? fleet.project.channel)).channel,
-    delivery: chooseDelivery(delivery),
     guard: refuseMoreThanRenewal,
   });
   return pMap(requests, jobOf, IN_PARALLEL);

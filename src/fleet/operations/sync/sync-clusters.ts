@@ -3,12 +3,10 @@
 import pMap from 'p-map';
 import { DeniedWritesError, hasCode } from '#cluster-client';
 import { type Diagnostic, InputError } from '#engine/diagnostics';
-import type { SyncDelivery } from '#fleet/project';
 import { BundleError, type Channel, StoreError } from '#runtime/bundle';
+import { chooseDelivery } from '../deliver/choose.ts';
 import { deliverPlan, planCluster } from '../deliver/converge.ts';
-import type { Delivery, DeliveryResult } from '../deliver/delivery.ts';
-import { TO_CLUSTER } from '../deliver/to-cluster.ts';
-import { toFolder } from '../deliver/to-folder.ts';
+import type { DeliveryResult } from '../deliver/delivery.ts';
 import { changeLines } from '../diff/diff.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { rolesCommand } from '../hints.ts';
@@ -21,7 +19,6 @@ import type { ClusterRequest } from '../render/input.ts';
 import { waitingText } from '../render/stages.ts';
 import { newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { without } from '../without.ts';
-import { KEEPING_SUSPENSIONS } from './only-revision.ts';
 
 /**
  * A cluster in `sync -o json`. Fields may be added, but existing ones must keep their names
@@ -46,7 +43,6 @@ export interface ClusterResult {
 /** One cluster of a sync. */
 export interface ClusterJob {
   readonly request: ClusterRequest;
-  readonly delivery: Delivery<DeliveryResult>;
   /** The channel that it should follow. */
   readonly channel: Channel;
   /** Throws `InputError` if the cluster must be left alone. It gets the plan before anything is written for that. */
@@ -62,12 +58,6 @@ interface PlanFailure extends ClusterResult {
 }
 
 const ROLES_FIX = `apply the output of ${rolesCommand('sync')} again, or for a dry run that of \`--roles plan\``;
-
-/** Returns the implementation of a sync's way of delivery. */
-export function chooseDelivery(delivery: SyncDelivery, keepsSuspensions = false): Delivery<DeliveryResult> {
-  if (delivery.kind === 'export') return toFolder(delivery.folder);
-  return keepsSuspensions ? KEEPING_SUSPENSIONS : TO_CLUSTER;
-}
 
 /**
  * Plans all clusters before anything is written, and tries each change as a dry run. `refused` has the rows of the
@@ -117,15 +107,11 @@ export function syncClusters(fleet: Fleet, jobs: readonly ClusterJob[]): Promise
   return pMap(jobs, syncCluster, IN_PARALLEL);
 }
 
-async function deliverCluster(
-  fleet: Fleet,
-  { request, delivery, channel }: ClusterJob,
-  plan: Plan,
-): Promise<ClusterResult> {
+async function deliverCluster(fleet: Fleet, { request, channel }: ClusterJob, plan: Plan): Promise<ClusterResult> {
   try {
     const delivered = request.isDryRun
       ? { plan, actions: changeLines(request, plan.changes) }
-      : await deliverPlan(fleet, delivery, plan, channel);
+      : await deliverPlan(fleet, chooseDelivery(request.delivery), plan, channel);
     return await clusterResult(fleet, delivered);
   } catch (error) {
     const result = failureResult(request.name, error);
@@ -138,9 +124,9 @@ function createJobPlanner(fleet: Fleet, jobs: readonly ClusterJob[]): (job: Clus
   const namesByUid = new Map<string, string>();
 
   return async (job) => {
-    const { request, delivery, channel, guard } = job;
+    const { request, channel, guard } = job;
     fleet.progress(`planning ${request.name}, cluster ${jobs.indexOf(job) + 1} of ${jobs.length}`);
-    const plan = await planCluster(fleet, delivery, request, channel);
+    const plan = await planCluster(fleet, chooseDelivery(request.delivery), request, channel);
     await guard?.(plan);
 
     // A report can come from a copy of the cluster, so only a uid that this command has read counts.

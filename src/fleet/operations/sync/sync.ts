@@ -1,6 +1,6 @@
 /** Makes the fleet match the repository: publishes the policies, then brings each declared cluster to its channel. */
 
-import { deliveryTo, hasAccess, type Project, webhookSettingsOf } from '#fleet/project';
+import { deliveryTo, type Project, wayOf, webhookSettingsOf } from '#fleet/project';
 import { type Channel, channelKey, clusterKey, readChannel } from '#runtime/bundle';
 import type { Transition } from '../audit/audit-views.ts';
 import { readClusters } from '../documents/clusters.ts';
@@ -26,7 +26,7 @@ import { type Publication, planPublication } from './plan-publication.ts';
 import { planRemovals, removeFolders } from './remove-folders.ts';
 import { type ClusterSelection, selectClusters } from './select-clusters.ts';
 import { requireSourceAddress } from './source-address.ts';
-import { type ClusterResult, chooseDelivery, planAhead, syncClusters } from './sync-clusters.ts';
+import { type ClusterResult, planAhead, syncClusters } from './sync-clusters.ts';
 import { misspeltFields, refuseSharedCredentials, unmatchedWarnings } from './unmatched.ts';
 import { checkUnwrittenChannels } from './unwritten-channels.ts';
 
@@ -92,7 +92,7 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
   const common = { undeclared: selection.undeclared, adopt, exceptions, transitions, signedByOtherKey };
 
   // Plan the clusters. If this account could not change one of them, nothing is written.
-  const { removed, kept, newNames } = await planRemovals(fleet, request, selection.stored);
+  const { folders, kept, newNames } = await planRemovals(fleet, request, selection.stored);
   // `newNames` are renamed clusters whose old folders are `kept`. They are skipped, so that reverting the rename leaves
   // nothing behind.
   const synced = selection.selected.filter(([name]) => !newNames.includes(name));
@@ -105,12 +105,11 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
   );
   const foreseen = requests.map((cluster) => ({
     request: cluster,
-    delivery: chooseDelivery(delivery, request.keepsSuspensions),
     channel: followedChannel(project, cluster, publication.channels),
   }));
   const publishes = !isDryRun && moves.some(({ isUnchanged }) => !isUnchanged);
   const { jobs, refused } =
-    publishes && hasAccess(delivery) ? await planAhead(fleet, foreseen) : { jobs: foreseen, refused: [] };
+    publishes && wayOf(delivery).appliesAtOnce ? await planAhead(fleet, foreseen) : { jobs: foreseen, refused: [] };
   if (refused.length > 0) return { moves: [], withheld: LACKS_RIGHTS, clusters: refused, ...common, warnings };
 
   // Publish, and deliver.
@@ -119,7 +118,7 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
     fleet,
     jobs.map((job) => ({ ...job, channel: followedChannel(project, job.request, channels) })),
   );
-  if (delivery.kind === 'export' && !isDryRun) await removeFolders(fleet, delivery.folder, removed);
+  if (folders && !isDryRun) await removeFolders(fleet, folders);
   if (!isDryRun) await requireUnmoved(fleet, channels);
 
   return {
@@ -132,7 +131,7 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
     ],
     ...common,
     warnings: [...warnings, ...(await reserveWarnings(store))],
-    ...(delivery.kind === 'export' && { out: delivery.folder, removed }),
+    ...folders,
   };
 }
 

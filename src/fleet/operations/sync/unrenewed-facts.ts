@@ -5,7 +5,7 @@
 import { someOf } from '#authoring/output';
 import { planRouting } from '#compiler/webhook';
 import type { CompiledPolicies } from '#engine/policy';
-import { type DeclaredCluster, hasAccess, modeOf, type SyncDelivery, webhookSettingsOf } from '#fleet/project';
+import { type DeclaredCluster, modeOf, type SyncDelivery, wayOf, webhookSettingsOf } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
 import { FACTS_MAX_AGE_SECONDS } from '#snapshots';
@@ -60,7 +60,7 @@ function getsSnapshots(
   { name, cluster, settings }: SyncedCluster,
 ): boolean {
   const { kind } = modeOf(project, settings, delivery).facts;
-  const canBeLive = hasAccess(delivery) || cluster?.facts?.source === 'live';
+  const canBeLive = wayOf(delivery).fetchesCredentials !== 'never' || cluster?.facts?.source === 'live';
   const hasFailedTest = kind === 'detected' && connectionOf(name, cluster).facts === 'snapshot';
   return kind === 'snapshot' || !canBeLive || hasFailedTest;
 }

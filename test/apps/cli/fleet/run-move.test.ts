@@ -2,17 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { runMove } from '#apps/cli/fleet/run-move.ts';
 import { ClusterError } from '#cluster-client';
-import {
-  readClusters,
-  refreshRequest,
-  suspendCluster,
-  suspendExports,
-  suspendPolicy,
-  syncFleet,
-} from '#fleet/operations';
+import { readClusters, refreshRequest, suspendCluster, suspendPolicy, syncFleet } from '#fleet/operations';
 import { withLease } from '#fleet/operations/documents/lease.ts';
 import { StoreError } from '#runtime/bundle';
-import { exportedFleet } from '../../../fleet/operations/exported-fleet.ts';
+import { exportedFleet, suspendExports } from '../../../fleet/operations/exported-fleet.ts';
 import { createWorld } from '../../../fleet/operations/world.ts';
 import { testIo } from '../../../support/fake-io.ts';
 import { NATIVE, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';

@@ -2,11 +2,10 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { suspendExports } from '#fleet/operations';
 import { secretField } from '#fleet/operations/objects/token-secret.ts';
 import { condaPrograms } from '../../../support/conda.ts';
 import { policy } from '../../../support/fixtures/manifests.ts';
-import { exportedFleet } from '../exported-fleet.ts';
+import { exportedFleet, suspendExports } from '../exported-fleet.ts';
 
 const helm = await condaPrograms('kubernetes-helm=4.2.0');
 

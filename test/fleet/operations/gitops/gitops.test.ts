@@ -1,4 +1,5 @@
 /** A fleet whose commands reach no cluster: files go through Git, and senders report back through the store. */
+
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
@@ -15,7 +16,6 @@ import {
   readCluster,
   refuseReportedWebhooks,
   sendFacts,
-  suspendExports,
   syncFleet,
   syncRoles,
   uninstallCluster,
@@ -34,6 +34,7 @@ import {
   withParam,
 } from '../../../support/fixtures/manifests.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
+import { suspendExports } from '../exported-fleet.ts';
 import { NO_ACCESS } from '../fake-cluster.ts';
 import { createWorld } from '../world.ts';
 

@@ -7,7 +7,6 @@ import {
   readClusters,
   refreshRequest,
   suspendCluster,
-  suspendExports,
   suspendPolicy,
   syncFleet,
   syncRoles,
@@ -17,7 +16,7 @@ import { outageText } from '#fleet/report/status-words.ts';
 import { testIo } from '../../../support/fake-io.ts';
 import { compile, NATIVE, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
 import { defaulting } from '../../../support/fixtures/marked-mutations.ts';
-import { exportedFleet } from '../exported-fleet.ts';
+import { exportedFleet, suspendExports } from '../exported-fleet.ts';
 import { createWorld } from '../world.ts';
 
 const tier = (value, more) => defaulting('tier', { value: `'${value}'`, ...more });

@@ -13,7 +13,7 @@ import { compile, NATIVE, NOT_BAD, policy, withParam } from '../../../support/fi
 const MAPS = policy('maps');
 const WITH_FACTS = policy('frozen', 'namespaceObject != null');
 const JOINED = { sender: true, credentials: [{ token: tokenDigest('own'), key: 'own-key' }] };
-const NO_ACCESS = { isProved: false, facts: undefined, isExport: true };
+const NO_ACCESS = { isProved: false, facts: undefined, delivery: { kind: 'export', folder: 'out' } };
 /** It has no store, so any read would fail. */
 const archive = createArchive();
 
@@ -22,7 +22,7 @@ function rendered({
   settings = {},
   project: fields = {},
   observed = {},
-  given = {},
+  given: { delivery = { kind: 'apply' }, ...given } = {},
   before,
   certificate,
 }) {
@@ -32,12 +32,13 @@ function rendered({
     url: 'https://postern.test',
     store: 's3://bundles',
     image: 'postern:1',
+    folder: '.',
     publicKeys: [],
     sealingKey: 'key',
     ...fields,
   };
   return renderTarget({
-    request: { name: 'prod', settings, ...modeOf(project, settings, { kind: 'apply' }) },
+    request: { name: 'prod', settings, ...modeOf(project, settings, delivery) },
     project,
     certificate,
     published: {
@@ -50,7 +51,7 @@ function rendered({
       restored: [],
     },
     observed: { kubernetes: '1.36', ...observed },
-    given: { isProved: true, facts: 'any', isExport: false, ...given },
+    given: { isProved: true, facts: 'any', ...given },
     defaults: { kind: 'sync', values: SYNC_DEFAULTS },
     secrets: { token: 'token', tokens: [tokenDigest('token')], salt: 'salt', senderKey: 'derived-key' },
     now: 0,

@@ -1,11 +1,11 @@
 /** What only the passing of time causes: exceptions that end, and clusters that get newer than the release. */
 import { describe, expect, it } from 'vitest';
 import { syncReport } from '#apps/cli/fleet/sync-report.ts';
-import { diagnose, refreshRequest, suspendExports, syncFleet } from '#fleet/operations';
+import { diagnose, refreshRequest, syncFleet } from '#fleet/operations';
 import { suspendCluster } from '#fleet/operations/objects/suspend.ts';
 import { describeEndings } from '#fleet/operations/rollout/time-warnings.ts';
 import { exception, NATIVE, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
-import { exportedFleet } from '../exported-fleet.ts';
+import { exportedFleet, suspendExports } from '../exported-fleet.ts';
 import { NO_ACCESS } from '../fake-cluster.ts';
 import { createWorld } from '../world.ts';
 

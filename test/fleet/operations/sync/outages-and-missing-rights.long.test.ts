@@ -4,14 +4,14 @@ import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { syncReport } from '#apps/cli/fleet/sync-report.ts';
 import { ClusterError } from '#cluster-client';
-import { diagnose, fleetStatus, suspendExports, verifyStore } from '#fleet/operations';
+import { diagnose, fleetStatus, verifyStore } from '#fleet/operations';
 import { secretField } from '#fleet/operations/objects/token-secret.ts';
 import { parseProbeReport, probeWarnings } from '#runtime/admission';
 import { readSigningKey, signedStore } from '#runtime/bundle';
 import { sendProbe, sendStatus } from '#sender/send-probe.ts';
 import { testIo } from '../../../support/fake-io.ts';
 import { exception, NATIVE, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
-import { exportedFleet } from '../exported-fleet.ts';
+import { exportedFleet, suspendExports } from '../exported-fleet.ts';
 
 let fleet: Awaited<ReturnType<typeof exportedFleet>>;
 beforeEach(async () => {
