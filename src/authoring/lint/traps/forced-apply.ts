@@ -10,6 +10,7 @@ const HOLDING_DATA = [
   ['', 'namespaces', 'the namespace, with all of its objects'],
   ['', 'secrets', 'the Secret, with its values'],
   ['', 'configmaps', 'the ConfigMap, with its data'],
+  ['apps', 'statefulsets', 'the StatefulSet with its Pods, and its claims if its retention policy says so'],
   ['apiextensions.k8s.io', 'customresourcedefinitions', 'the definition, with all objects of its kind'],
 ] as const;
 

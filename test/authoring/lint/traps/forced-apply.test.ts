@@ -11,6 +11,8 @@ it.each([
   [{ apiGroups: ['apps'], resources: ['*'] }, true],
   [{ resources: ['secrets'] }, true],
   [{ resources: ['configmaps'] }, true],
+  [{ apiGroups: ['apps'], resources: ['statefulsets'] }, true],
+  [{ apiGroups: ['apps'], resources: ['deployments', 'statefulsets/scale'] }, false],
   [{ reason: 'Forbidden' }, false],
   [{ action: 'Warn' }, false],
   [{ operations: ['CREATE'] }, false],
