@@ -102,9 +102,8 @@ export interface Policies {
   /** Decides one manifest, with a program's own word for the operation. */
   decide(manifest: object, options: OwnOperation): Promise<Decision>;
   /**
-   * Decides one manifest: defaults, mutations, validations. Throws `UndecidedError` if the verdict depends on a
-   * namespace, a param or another object that the sources lack. If only a patch or a warning does, `warnings` says so.
-   * It also says so if the manifest passes with the sources' objects of a list, which may be incomplete.
+   * Decides one manifest: defaults, mutations, validations. Throws `UndecidedError` if the verdict or the patch
+   * depends on a namespace, a param or other objects that the sources lack. If only a warning does, `warnings` says so.
    *
    * @example
    * ```ts

@@ -2,6 +2,7 @@
 
 import { type Judge, judgeFor, judgeWithRequests } from '#authoring/check/judge/judge.ts';
 import type { FactAdvice } from '#authoring/check/judge/missing-facts.ts';
+import { isEnforced } from '#authoring/check/judge/open-checks.ts';
 import { formatFinding, isSkipped, type ObjectFinding } from '#authoring/check/results.ts';
 import { type Admission, combinePhases } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
@@ -33,6 +34,7 @@ export function libraryJudge(
  */
 export async function decideRequest(
   judge: Judge,
+  compiled: CompiledPolicies,
   request: JsonObject,
   invalidNamespaces: readonly string[],
 ): Promise<Decision> {
@@ -41,14 +43,17 @@ export async function decideRequest(
   if (isSkipped(result)) throw new InputError(result.reason);
   if (!judged) throw new InputError(result.findings.map(formatFinding).join('; '));
 
-  const { answer, submission } = judged;
+  const { answer, submission, open } = judged;
   if (answer.kind === 'undecided') {
     const isInvalid = invalidNamespaces.includes(submission.request.namespace ?? '');
     throw isInvalid ? undecidedByInput(answer.message) : new UndecidedError(answer.message);
   }
 
   const isCertainDenial = result.result === 'denied' && !answer.allowed;
-  const deciding = result.findings.filter(({ couldDeny }) => couldDeny);
+  const unchecked = open.filter((check) => isEnforced(check, compiled)).map(({ policy }) => policy);
+  const deciding = result.findings.filter(
+    ({ policy, action, couldDeny }) => couldDeny || (action === 'NotChecked' && unchecked.includes(policy)),
+  );
   if (deciding.length > 0 && !isCertainDenial) throw new UndecidedError(deciding.map(formatFinding).join('; '));
   return decisionOf(answer, result.findings);
 }

@@ -35,8 +35,10 @@ export const compile: typeof Api.compile = (sources, { kubernetes, cluster, labe
   const view = currentView(compiled, objects, cluster, labels);
   return {
     warnings: [...diagnostics, ...warnOfDrops(compiled, documents)].map(renderDiagnostic),
-    decide: async (object, options = {}) =>
-      decideRequest(view().judge(), readDecideInput(object, options), droppedNamespaces),
+    async decide(object, options = {}) {
+      const { judge, policies } = view();
+      return decideRequest(judge(), policies, readDecideInput(object, options), droppedNamespaces);
+    },
     async review(body, phase) {
       if (typeof body === 'string') return answerReview(view(), simulation, body, phase);
       if (body instanceof Uint8Array) return answerReview(view(), simulation, new TextDecoder().decode(body), phase);
@@ -47,6 +49,7 @@ export const compile: typeof Api.compile = (sources, { kubernetes, cluster, labe
 
 /** The policies as one cluster enforces them now. */
 interface LoadedView {
+  readonly policies: CompiledPolicies;
   readonly engine: Engine;
   /** Only `decide` needs it, so it is made at the first call. */
   judge(): Judge;
@@ -68,6 +71,7 @@ function currentView(
     const view = clusterView(compiled, { cluster, declared, now: Date.now() });
     const engine = loadEngine(view);
     return {
+      policies: view,
       engine,
       judge: once(() => libraryJudge(view, engine, objects, NO_REGISTRIES)),
       until: viewExpiresAt(view),

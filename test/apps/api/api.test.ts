@@ -23,6 +23,7 @@ import {
   requestOf,
   withParam,
 } from '../../support/fixtures/manifests.ts';
+import { shippedDenying } from '../../support/fixtures/workloads.ts';
 import { attestorOf } from '../../support/images/documents.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -174,7 +175,7 @@ it("does not guess a cluster's labels", async () => {
   expect([await allowed({ env: 'prod' }), await allowed({})]).toEqual([false, true]);
 });
 
-it('warns where a missing fact could change a patch or a warning, and throws where it could deny', async () => {
+it('warns where a missing fact could change a warning, and throws where it could deny or patch', async () => {
   const decide = (...items) => compile(yaml(items.flat())).decide(good);
   const needsNamespace = [
     expect.stringMatching(/^p: not checked: the sources lack the labels of the namespace default/),
@@ -184,7 +185,7 @@ it('warns where a missing fact could change a patch or a warning, and throws whe
     binding: { validationActions: ['Warn'] },
   });
 
-  expect(await decide(mutation('p', "'x'", selected))).toMatchObject({ patch: [], warnings: needsNamespace });
+  await expect(decide(mutation('p', "'x'", selected))).rejects.toThrow('the sources lack the labels of the namespace');
   expect(await decide(guessing)).toMatchObject({ allowed: true, warnings: needsNamespace });
   expect(await decide(mutation('p', "'x'", selected), namespace('default'))).toMatchObject({ patch: [], warnings: [] });
 
@@ -192,6 +193,24 @@ it('warns where a missing fact could change a patch or a warning, and throws whe
   const param = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'limits' } };
   await expect(decide(reading, param)).rejects.toThrow('the sources lack the ConfigMap default/limits');
   expect(await decide(reading, object('ConfigMap', 'limits'))).toMatchObject({ allowed: true, warnings: [] });
+});
+
+it('allows no object by a list of which the sources have nothing', async () => {
+  const ingress = (namespace, host) => ({
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { name: 'web', namespace },
+    spec: { rules: [{ host }] },
+  });
+  const denying = shippedDenying(['unique-ingress-hosts']);
+  const warning = denying.map((one) =>
+    one.spec?.validationActions ? { ...one, spec: { ...one.spec, validationActions: ['Warn'] } } : one,
+  );
+  const decide = (...items) => compile(yaml(items.flat())).decide(ingress('blog', 'blog.example.com'));
+
+  await expect(decide(denying)).rejects.toThrow(UndecidedError);
+  expect(await decide(denying, ingress('shop', 'shop.example.com'))).toMatchObject({ allowed: true, warnings: [] });
+  expect(await decide(warning)).toMatchObject({ allowed: true, warnings: [expect.stringContaining('not checked')] });
 });
 
 it('needs no Namespace for a policy that reads only its name', async () => {

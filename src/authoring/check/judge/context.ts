@@ -13,6 +13,7 @@ import type { Targets } from '../targets.ts';
 import type { FindExcepted } from './imported-exceptions.ts';
 import type { FactAdvice, MissingFacts } from './missing-facts.ts';
 import type { AdmitPartly } from './not-checked.ts';
+import type { OpenCheck } from './open-checks.ts';
 import type { CheckSurroundings } from './surroundings.ts';
 import type { AdmitUsually } from './usual-admission.ts';
 
@@ -37,6 +38,8 @@ export interface JudgedRequest {
   /** The engine's answer, which takes the files for the whole cluster. `findings` say what that leaves open. */
   readonly answer: Admission | Undecided;
   readonly findings: readonly ObjectFinding[];
+  /** The checks that depend on a fact which the files lack. Each has one of the `findings`. */
+  readonly open: readonly OpenCheck[];
   /** Set if a controller would send the request. It is the kind of its object, such as `Pod`. */
   readonly dependent: string | undefined;
   /** Set for the restart of a stored workload. That is reported only if it has a new finding or a patch. */

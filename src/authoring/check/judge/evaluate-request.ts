@@ -93,8 +93,8 @@ export async function evaluateAsGiven(
 
   try {
     const submission = submit(description, context.kinds);
-    const { result, ...answer } = await evaluateSubmission(submission, origin, dependentFields, context);
-    context.watch?.({ description, submission, answer: result, findings: answer.findings, dependent });
+    const { result, open, ...answer } = await evaluateSubmission(submission, origin, dependentFields, context);
+    context.watch?.({ description, submission, answer: result, findings: answer.findings, open, dependent });
     return answer;
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
@@ -112,7 +112,7 @@ async function evaluateSubmission(
   origin: RequestOrigin,
   dependentFields: DependentFields,
   context: JudgeContext,
-): Promise<RequestAnswer & { readonly result: Admission | Undecided }> {
+): Promise<RequestAnswer & { readonly result: Admission | Undecided; readonly open: readonly OpenCheck[] }> {
   const { request } = submission;
   const { dependent } = dependentFields;
   const asFindings = (found: readonly RequestFinding[]): readonly ObjectFinding[] =>
@@ -128,6 +128,7 @@ async function evaluateSubmission(
   if (result.kind === 'undecided')
     return {
       result,
+      open,
       findings: asFindings(findingsWithoutVerdict(result, evaluated, context)),
       hints,
       partial,
@@ -147,6 +148,7 @@ async function evaluateSubmission(
 
   return {
     result,
+    open,
     findings: asFindings(findings),
     excepted: asFindings(await exceptedFindings(request, result, context)),
     violators: context.isDraft ? await findViolators(decisions, stored ?? null, evaluated, context) : [],

@@ -192,6 +192,11 @@ function ifSelected({ decisions, patching }: TrialResult, cause: string): readon
   return [...objections, ...patching.map((policy) => ({ policy, cause, couldDeny: false }))];
 }
 
+/** Whether a check belongs to a mutation, or to a binding that can deny. */
+export function isEnforced(scope: Scope, compiled: CompiledPolicies): boolean {
+  return compiled.mutating.some(({ name }) => name === scope.policy) || hasDenyingBinding(scope, compiled);
+}
+
 function hasDenyingBinding(scope: Scope, { validating }: CompiledPolicies): boolean {
   return validating.some((policy) =>
     policy.bindings.some(
