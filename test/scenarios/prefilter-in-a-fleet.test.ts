@@ -66,6 +66,23 @@ it('nor do the start and the end of an exception, or a change to Warn', async ()
   expect(await verdicts()).toBe('admitted admitted admitted');
 });
 
+it('the plan and status name an exception that the prefilter leaves out, and the function still obeys it', async () => {
+  const expression = "[object.kind, object.metadata.name].sortBy(text, size(text))[0] == 'bad'";
+  const odd = exception('odd', {
+    policies: ['maps'],
+    matchConditions: [{ name: 'a', expression }],
+    expires: '2099-01-01',
+  });
+
+  const result = await world.sync([policy('maps'), odd]);
+
+  expect(JSON.stringify(result)).toContain('an outage refuses their workloads: odd');
+  expect([await verdicts(), await inOutage()]).toEqual(['admitted admitted admitted', 'admitted refused admitted']);
+  const { outage } = await status();
+  expect([outage.leftOut, outage.outdated]).toEqual([['odd'], undefined]);
+  expect(outage.summary).toContain('refuses the workloads of odd, which the prefilter cannot hold');
+});
+
 it('a shadow sees what it would deny, and an outage does not refuse that', async () => {
   await world.publish([STRICTER], { candidate: { shadow: true } });
   await world.connect('prod');

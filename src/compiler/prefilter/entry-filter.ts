@@ -17,6 +17,7 @@ import type { Rule } from '#engine/webhook';
 import { type BindingFilter, evaluatorIn, shortFilter, unfiltered } from './binding-filter.ts';
 import { type Case, isWildcardRule } from './cases.ts';
 import { buildMatchConditions, type ConditionOptions, type WrittenCondition } from './conditions.ts';
+import { exceptionsThatFit, largestCount, type WantedExceptions } from './exceptions/left-out.ts';
 import { type EntryExceptions, type ExceptionPrecision, exceptionsAt, PRECISIONS } from './exceptions/precision.ts';
 import { ownWritesOf } from './own-writes.ts';
 import { type Shard, SPLITS, type Split, shardsOf, type WholeWebhook } from './shards.ts';
@@ -48,7 +49,11 @@ export interface EntryFilter<M> {
   readonly detail: Detail;
   /** The bindings, each with the filter that it got. To save room, that can be the one of `withoutFilter`. */
   readonly members: readonly M[];
-  /** How far the closed conditions had to widen exceptions; absent where they are exact. */
+  /** The exceptions that it had room for. */
+  readonly exceptions: readonly CompiledException[];
+  /** The names of those among them that the closed conditions cannot express. */
+  readonly untranslated: ReadonlySet<string>;
+  /** Set if the closed conditions had to widen exceptions. */
   readonly widened: ReturnType<EntryExceptions['widened']>;
 }
 
@@ -104,28 +109,53 @@ export function splitFilter<M extends EntryMember>(
  * Builds the filter of an entry without shards, in at most `room.bytes`. Returns `undefined` if nothing fits.
  *
  * To make room, it first shortens the open webhook's size tests and then widens the exceptions, since neither stops a
- * workload. After that it leaves bindings unfiltered: those that fail open first, then those that fail closed, and in
- * each group the largest filters first (`mostThatFit`).
+ * workload. Next it leaves exceptions out. If the bindings do not even fit without any, it leaves some unfiltered: those
+ * that fail open first, then those that fail closed, and in each group the largest filters first (`mostThatFit`).
  */
 export function entryFilter<M extends EntryMember>(
   all: readonly M[],
-  exceptions: readonly CompiledException[],
+  wanted: WantedExceptions,
   room: Room,
 ): EntryFilter<M> | undefined {
-  const precisions = exceptions.length > 0 ? PRECISIONS : PRECISIONS.slice(0, 1);
+  const precisions = wanted.all.length > 0 ? PRECISIONS : PRECISIONS.slice(0, 1);
   const details: readonly Detail[] = [FULL_DETAIL, ...precisions.map((precision) => ({ precision, isTerse: true }))];
 
-  const withMostDetail = (members: readonly M[]): EntryFilter<M> | undefined => {
+  const withMostDetail = (
+    members: readonly M[],
+    exceptions: readonly CompiledException[],
+  ): EntryFilter<M> | undefined => {
     for (const detail of details) {
       const result = attemptFilter(members, exceptions, detail, room);
       if (result) return result;
     }
     return undefined;
   };
-  const withLeastDetail = (members: readonly M[]): EntryFilter<M> | undefined =>
-    attemptFilter(members, exceptions, details.at(-1) as Detail, room);
+  const withLeastDetail = (
+    members: readonly M[],
+    exceptions: readonly CompiledException[],
+  ): EntryFilter<M> | undefined => attemptFilter(members, exceptions, details.at(-1) as Detail, room);
+  const exceptionsBeside = (members: readonly M[]): readonly CompiledException[] | undefined => {
+    if (withLeastDetail(members, wanted.all)) return wanted.all;
+    return exceptionsThatFit(wanted, (exceptions) => withLeastDetail(members, exceptions) !== undefined);
+  };
+  const membersBeside = (exceptions: readonly CompiledException[]): readonly M[] =>
+    mostThatFit(all, (members) => withLeastDetail(members, exceptions), room);
 
-  return withMostDetail(all) ?? withMostDetail(mostThatFit(all, withLeastDetail, room));
+  const whole = withMostDetail(all, wanted.all);
+  if (whole) return whole;
+  if (wanted.all.length === 0) return withMostDetail(membersBeside([]), []);
+
+  const besideAll = exceptionsBeside(all);
+  if (besideAll) return withMostDetail(all, besideAll);
+
+  // Some bindings lose their filters in any case. For one that fails open that only costs calls, so it makes way.
+  const besideDenials = exceptionsBeside(
+    all.map((member) => (tierOf(member) === 0 ? member : withoutFilter(member, NO_ROOM))),
+  );
+  if (besideDenials) return withMostDetail(membersBeside(besideDenials), besideDenials);
+
+  const members = membersBeside([]);
+  return withMostDetail(members, exceptionsBeside(members) ?? []);
 }
 
 /**
@@ -169,13 +199,7 @@ function mostThatFit<M extends EntryMember>(
   // Binary search for the number of members that can keep their filters.
   const keepingFirst = (count: number): readonly M[] =>
     ranked.map(({ kept, dropped }, index) => (index < count ? kept : dropped));
-  let low = 0;
-  let high = ranked.length;
-  while (low < high) {
-    const count = (low + high + 1) >> 1;
-    if (fits(keepingFirst(count))) low = count;
-    else high = count - 1;
-  }
+  const low = largestCount(ranked.length, (count) => fits(keepingFirst(count)) !== undefined);
 
   const most = keepingFirst(low);
   return low > 0 || fits(most) ? most : most.map((member) => withoutFilter(member, NO_ROOM));
@@ -253,8 +277,10 @@ function attemptFilter<M extends EntryMember>(
       const conditions = conditionsIn([...closed, ...open]);
       const bytes = shardBytes([...closed, ...open, ...(hasCopy ? closed : [])], room);
       const fits = bytes <= room.bytes && conditions.every(({ text }) => text.length <= MOST_CHARACTERS);
-      if (fits && conditions.every(({ pieces }) => pieces.every(compiles)))
-        return { closed, open, isOpenOnlyForSpared, bytes, detail, members, widened: excepted.widened() };
+      if (fits && conditions.every(({ pieces }) => pieces.every(compiles))) {
+        const ofExceptions = { exceptions, untranslated: excepted.marks.untranslated, widened: excepted.widened() };
+        return { closed, open, isOpenOnlyForSpared, bytes, detail, members, ...ofExceptions };
+      }
     }
   } catch (error) {
     if (!(error instanceof TooComplex)) throw error;

@@ -43,6 +43,7 @@ export {
   splitFilter,
   withoutFilter,
 } from './entry-filter.ts';
+export type { WantedExceptions } from './exceptions/left-out.ts';
 export { IS_API_SERVER, IS_IN_OWN_NAMESPACE, sparedCondition } from './own-writes.ts';
 export { NEEDS_PATCH, UNFILTERED_PREFIX } from './policy-trees.ts';
 export { singleRules } from './shards.ts';

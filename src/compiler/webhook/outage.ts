@@ -64,6 +64,8 @@ export interface Outage {
    * `namespaces`, or all violators of their `policies`.
    */
   readonly widened?: Exactness['widened'];
+  /** The exceptions that the prefilter cannot hold: their workloads are refused. Absent if there is none. */
+  readonly leftOut?: readonly string[];
 }
 
 export interface OutdatedPrefilter {
@@ -120,6 +122,8 @@ export function outageOf(
   };
 
   const widened = widestLevel(entries);
+  const active = new Set(compiled.activeExceptions?.map(({ name }) => name));
+  const leftOut = exceptionsLeftOut({ entries }).filter((name) => active.has(name));
   return {
     refusesViolators: [...new Set(lists.refusesViolators)],
     refusesAll: [...new Set(lists.refusesAll)],
@@ -127,6 +131,7 @@ export function outageOf(
     ...(lists.patches.length > 0 && { patches: [...new Set(lists.patches)] }),
     ...(Object.values(joined).some((names) => names.length > 0) && { outdated: joined }),
     ...(widened && { widened }),
+    ...(leftOut.length > 0 && { leftOut }),
   };
 }
 
@@ -295,8 +300,7 @@ function outdatedIn(
   );
   const policies = new Set(closedPolicies.map(({ name }) => name));
   const currentExceptions = exceptionDigests(exceptionsInPhase(compiled.activeExceptions ?? [], entry.phase), policies);
-  const installedExceptions = new Set(exact.exceptions);
-  const nameOf = (digest: string): string => digest.slice(0, digest.indexOf('/'));
+  const knownExceptions = new Set([...exact.exceptions, ...(exact.leftOut ?? [])]);
 
   const stillRefused = Object.entries(exact.names).flatMap(([digest, name]) =>
     stillClosed.some((member) => member.digest === digest) ? [] : name,
@@ -306,9 +310,38 @@ function outdatedIn(
     notYetRefused: enforcing
       .filter((member) => shouldClose(entry, member) && isOpen(member))
       .map(({ binding }) => binding.name),
-    newExceptions: [...currentExceptions.keys()].filter((digest) => !installedExceptions.has(digest)).map(nameOf),
+    newExceptions: [...currentExceptions.keys()].filter((digest) => !knownExceptions.has(digest)).map(nameOf),
     endedExceptions: exact.exceptions.filter((digest) => !currentExceptions.has(digest)).map(nameOf),
   };
+}
+
+/** Returns the name in a key of `exceptionDigests`. */
+function nameOf(key: string): string {
+  return key.slice(0, key.indexOf('/'));
+}
+
+/** Names the exceptions that a routing's prefilter could not hold. */
+export function exceptionsLeftOut({ entries }: Pick<OutageRouting, 'entries'>): readonly string[] {
+  const keys = entries.flatMap(({ prefilter }) => prefilter?.exact?.leftOut ?? []);
+  return [...new Set(keys.map(nameOf))].sort();
+}
+
+/** What makes room for an exception that is left out. */
+export const LEFT_OUT_FIX = 'give them `objects`, simplify their `matchConditions`, or join or delete other exceptions';
+
+/** Warns of the exceptions that the prefilter could not hold. */
+export function leftOutWarnings(routing: OutageRouting): readonly Diagnostic[] {
+  const names = exceptionsLeftOut(routing);
+  if (names.length === 0) return [];
+  return [
+    {
+      severity: 'warning',
+      code: 'exceptions-left-out',
+      message: `the prefilter cannot hold these exceptions, so an outage refuses their workloads: ${names.join(', ')}`,
+      lists: [names],
+      help: `they still hold while the function answers; ${LEFT_OUT_FIX}`,
+    },
+  ];
 }
 
 /**

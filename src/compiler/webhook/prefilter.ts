@@ -29,6 +29,8 @@ export interface PrefilterInput extends AddressLimits {
    * The previous revision, a canary or a shadow. The function must see their requests too, but no outage refuses them.
    */
   readonly others: readonly CompiledPolicies[];
+  /** The names of the exceptions of `main` that one of the others lacks. */
+  readonly newExceptions: readonly string[];
   readonly excluded: readonly string[];
   readonly kubernetes: string | undefined;
   /** The pairs of mutations whose order the routing keeps. */
@@ -40,7 +42,8 @@ export interface PrefilterInput extends AddressLimits {
  * plain one. An entry without room for any filter stays as it is.
  */
 export function withPrefilters(entries: readonly RoutingEntry[], input: PrefilterInput): readonly RoutingEntry[] {
-  const exceptions = exceptionsInPhase(input.main.activeExceptions ?? [], entries[0]?.phase ?? 'validate');
+  const inPhase = exceptionsInPhase(input.main.activeExceptions ?? [], entries[0]?.phase ?? 'validate');
+  const exceptions = { all: inPhase, added: input.newExceptions };
   const wanted = entries.map((entry) => ({ entry, members: entryMembers(entry, input), exceptions }));
   const filters = fittedFilters(wanted, input);
 
@@ -54,15 +57,15 @@ export function withPrefilters(entries: readonly RoutingEntry[], input: Prefilte
     const filter = filters.get(entry);
     if (!filter) return entry;
 
-    const prefilter = recordOf(filter, exceptions);
+    const late = lateFilters.get(entry);
+    const prefilter = recordOf(filter, late, inPhase);
     const isExact = prefilter.closing.every((digest) => !(digest in prefilter.unfiltered));
-    const pair = webhookPair(entry, filter, input.main);
+    const pair = prefilter.exact?.leftOut ? undefined : webhookPair(entry, filter, input.main);
     const parts = filteredParts(entry, filter, isExact, input.excluded).map((part) => ({
       ...part,
       ...(pair && { pair }),
     }));
 
-    const late = lateFilters.get(entry);
     const lateParts = late
       ? filteredParts(entry, late, false, input.excluded).map((part): EntryShard => ({ ...part, isLate: true }))
       : [];
@@ -100,7 +103,12 @@ function entryMembers(
 }
 
 /** Records what a filter was made for. covers.ts and outage.ts compare that with the policies of a later time. */
-function recordOf({ members, widened }: EntryFilter<EntryMember>, exceptions: readonly CompiledException[]): Prefilter {
+function recordOf(
+  filter: EntryFilter<EntryMember>,
+  late: EntryFilter<EntryMember> | undefined,
+  wanted: readonly CompiledException[],
+): Prefilter {
+  const { members, exceptions, widened } = filter;
   const digestsOf = (subset: readonly EntryMember[]): string[] =>
     [...new Set(subset.map(({ subject }) => subject.digest))].sort();
   const reasons = members.flatMap(({ subject, filter }) =>
@@ -109,6 +117,8 @@ function recordOf({ members, widened }: EntryFilter<EntryMember>, exceptions: re
 
   const closing = members.filter(isClosing).map(({ subject }) => subject);
   const policies = new Set(closing.map(({ policy }) => policy.name));
+  const lacking = [filter, ...(late ? [late] : [])].flatMap((one) => lackingExceptions(one, wanted));
+  const leftOut = [...exceptionDigests(lacking, policies).keys()].sort();
   return {
     bindings: digestsOf(members),
     closing: digestsOf(members.filter(isClosing)),
@@ -117,8 +127,18 @@ function recordOf({ members, widened }: EntryFilter<EntryMember>, exceptions: re
       names: Object.fromEntries(closing.map(({ digest, binding }) => [digest, binding.name]).sort()),
       exceptions: [...exceptionDigests(exceptions, policies).keys()].sort(),
       ...(widened && { widened }),
+      ...(leftOut.length > 0 && { leftOut }),
     },
   };
+}
+
+/** Lists those of the `wanted` exceptions whose workloads a filter sends to the closed webhook. */
+function lackingExceptions(
+  { exceptions, untranslated }: EntryFilter<EntryMember>,
+  wanted: readonly CompiledException[],
+): readonly CompiledException[] {
+  const kept = new Set(exceptions);
+  return wanted.filter((exception) => !kept.has(exception) || untranslated.has(exception.name));
 }
 
 /**
@@ -148,7 +168,7 @@ export function exceptionDigests(
  * function counts each decision once although both webhooks send the request.
  *
  * There is none with widened exceptions. The function then denies requests that the closed webhook never sees, so each
- * call must count everything.
+ * call must count everything. The caller makes none either if exceptions are left out.
  */
 function webhookPair(entry: RoutingEntry, filter: EntryFilter<EntryMember>, main: CompiledPolicies): Pair | undefined {
   const hasBothWebhooks = filter.closed.length > 0 && filter.open.length > 0;

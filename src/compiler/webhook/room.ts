@@ -15,10 +15,10 @@ import {
   NO_ROOM,
   type Room,
   splitFilter,
+  type WantedExceptions,
   withoutFilter,
 } from '#compiler/prefilter';
 import type { MatchCondition } from '#engine/kubernetes';
-import type { CompiledException } from '#engine/policy';
 import { type EntrySettings, MOST_CHECKED } from './entries.ts';
 import { keptConditions, sparesOwnNamespace } from './parts.ts';
 import { countWebhookCopies, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
@@ -53,7 +53,7 @@ export interface AddressLimits {
 interface WantedFilter {
   readonly entry: RoutingEntry;
   readonly members: readonly EntryMember[];
-  readonly exceptions: readonly CompiledException[];
+  readonly exceptions: WantedExceptions;
 }
 
 type RoomOptions = Pick<Room, 'kubernetes'> & Pick<EntrySettings, 'excluded'> & AddressLimits;
@@ -104,11 +104,20 @@ export function fittedFilters(wanted: readonly WantedFilter[], options: RoomOpti
   const isDenialCrowdedOut = wanted.length > 1 && wanted.some((planned) => hasDenialWithoutRoom(planned, shared));
   const filters = isDenialCrowdedOut ? denialsFirst(smallestFirst, room) : shared;
 
+  // An entry may have had only a share of the room, so offer what is left to the exceptions that it has left out.
+  for (const { entry, exceptions } of smallestFirst.slice(0, -1)) {
+    const first = filters.get(entry);
+    const isShort = first !== undefined && first.exceptions.length < exceptions.all.length;
+    const second = isShort && entryFilter(first.members, exceptions, roomFor(entry, filters, room));
+    if (second) filters.set(entry, second);
+  }
+
   // Spend what is left on shards, starting with the entry that has the most bindings.
-  for (const { entry, exceptions } of smallestFirst.toReversed()) {
+  for (const { entry } of smallestFirst.toReversed()) {
     const unsharded = filters.get(entry);
     const split =
-      unsharded && splitFilter(unsharded.members, exceptions, roomFor(entry, filters, room), unsharded.detail);
+      unsharded &&
+      splitFilter(unsharded.members, unsharded.exceptions, roomFor(entry, filters, room), unsharded.detail);
     if (split) filters.set(entry, split);
   }
   return filters;
@@ -181,7 +190,7 @@ function denialsFirst(wanted: readonly WantedFilter[], room: SharedRoom): Filter
 function idealFilters(wanted: readonly WantedFilter[], room: SharedRoom): Filters | undefined {
   const filters: Filters = new Map();
   for (const { entry, members, exceptions } of wanted) {
-    const filter = splitFilter(members, exceptions, roomFor(entry, filters, room));
+    const filter = splitFilter(members, exceptions.all, roomFor(entry, filters, room));
     if (!filter) return undefined;
     filters.set(entry, filter);
   }

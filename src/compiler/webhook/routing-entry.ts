@@ -96,10 +96,12 @@ export interface Exactness {
   /** The key from `exceptionDigests` of each exception that the closed webhook leaves out. */
   readonly exceptions: readonly string[];
   /**
-   * Set if the closed webhook leaves out more than the exceptions say: all `containers` of their workloads, their whole
-   * `namespaces`, or their whole `policies`.
+   * Set if the closed webhook leaves out more than the exceptions say: all `containers` of their workloads. A routing
+   * of 0.17.0 or older can also leave out their whole `namespaces`, or their whole `policies`.
    */
   readonly widened?: 'containers' | 'namespaces' | 'policies';
+  /** The keys of the exceptions that the closed webhook could not hold. An outage refuses their workloads. */
+  readonly leftOut?: readonly string[];
 }
 
 /**

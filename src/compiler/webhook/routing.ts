@@ -25,7 +25,7 @@ import {
 } from './generation-warnings.ts';
 import { type EntryLayout, type LayoutOptions, layOutEntries } from './layout.ts';
 import { dependenciesIn, misplacedIn } from './order/inversions.ts';
-import { unfilteredWarnings, widenedWarnings } from './outage.ts';
+import { leftOutWarnings, unfilteredWarnings, widenedWarnings } from './outage.ts';
 import { addOwnObjectConditions, warnOfUnsparedObjects } from './own-object-conditions.ts';
 import { acceptsExpression } from './plain-entry.ts';
 import { withPrefilters } from './prefilter.ts';
@@ -81,6 +81,8 @@ export interface RoutingOptions {
   readonly callsService?: boolean;
   /** The length of their `caBundle`, in base64. Each webhook has a copy. */
   readonly caBundleLength?: number;
+  /** The names of the exceptions that another revision lacks. A full prefilter leaves those out last. */
+  readonly newExceptions?: readonly string[];
   /** The entries are those for a prefilter, but get none. That saves seconds if only their names are needed. */
   readonly skipsFilters?: boolean;
   /**
@@ -126,7 +128,7 @@ export function planRouting(
   const dependencies = mutateFirst ? sets.flatMap((set) => dependenciesIn(unfiltered, set)) : [];
 
   // Add the prefilters. An entry that fails closed without one gets an open twin for what no outage may refuse.
-  const input = { ...layoutOptions, main, others, dependencies };
+  const input = { ...layoutOptions, main, others, dependencies, newExceptions: options.newExceptions ?? [] };
   const compilesFilters = layoutOptions.isFiltered && !skipsFilters;
   const finishEntries = ({ entries: plain, plans }: EntryLayout): readonly RoutingEntry[] => {
     const filtered = compilesFilters ? withPrefilters(plain, input) : plain;
@@ -190,6 +192,7 @@ function diagnosticsOf(
     ...enforced.flatMap(unreachable),
     ...(routing.prefilter ? prefilterWarnings() : []),
     ...widenedWarnings(routing),
+    ...leftOutWarnings(routing),
     ...(routing.lacks === 'conditions' ? [] : warnOfUnsparedObjects(routing.entries, ownObjects)),
     ...stallWarnings(routing, main, kubernetes),
     ...timeoutWarnings(routing),

@@ -82,13 +82,55 @@ describe('exceptions', () => {
     expect(['web-5d4f8-x2k9z', 'web-admin-5d4f8-x2k9z'].map(calls)).toEqual(['ignore', 'fail']);
   });
 
-  it('those that do not fit count for their namespaces, and that is said', () => {
-    const judge = judgeOf(compile([...baseline, ...many((index) => `${'long-'.repeat(12)}${index}`)]));
-    expect([judge.diagnostics, judge.outage.widened]).toMatchObject([[{ code: 'exceptions-widened' }], 'namespaces']);
-    expect(['team-1', 'shop'].map((one) => callsOf(judge, { object: ownedBy(one, 'a', violating('a')) }))).toEqual([
-      'ignore',
-      'fail',
-    ]);
+  it('those that do not fit are left out and named, but not those of DaemonSets or new ones', () => {
+    const long = (name) => `${'long-'.repeat(12)}${name}`;
+    const agent = excepting('agent', {
+      policies: ['pod-security-baseline'],
+      namespaces: ['team-1'],
+      objects: [{ kind: 'DaemonSet', name: long('agent-of-each-node') }],
+    });
+    const compiled = compile([...baseline, ...many(long), agent]);
+    const judge = judgeOf(compiled, { newExceptions: ['e1998'] });
+    const calls = (namespace, name, template = violating('a')) =>
+      callsOf(judge, { object: ownedBy(namespace, name, template) });
+
+    const { leftOut, widened, outdated, refusesAll } = judge.outage;
+    expect([widened, outdated, refusesAll]).toEqual([undefined, undefined, []]);
+    expect(judge.diagnostics).toMatchObject([{ code: 'exceptions-left-out', lists: [leftOut] }]);
+    expect(['e0', 'e1998', 'e1999', 'agent'].filter((name) => leftOut.includes(name))).toEqual(['e1999']);
+    expect([
+      calls('team-0', long(0)),
+      calls('team-198', long(1998)),
+      calls('team-199', long(1999)),
+      calls('team-0', 'neighbour'),
+      calls('team-0', 'neighbour', compliantTemplate('neighbour')),
+    ]).toEqual(['ignore', 'ignore', 'fail', 'fail', '-']);
+  });
+
+  it('only those with `objects` are widened to make room', () => {
+    const withPath = (index, spec) =>
+      excepting(`e${index}`, {
+        policies: ['pod-security-baseline'],
+        namespaces: [`team-${index}`],
+        allow: { hostPaths: [{ path: `/var/lib/${index}` }] },
+        ...spec,
+      });
+    const ofWorkloads = Array.from({ length: 150 }, (_, index) =>
+      withPath(index + 1, { objects: [{ kind: 'Deployment', name: 'agent' }] }),
+    );
+    const judge = judgeOf(compile([...baseline, withPath(0), ...ofWorkloads]));
+    const isRefused = (namespace, name, path) => {
+      const spec = { containers: [{ name: 'a', image: 'a:1' }], volumes: [{ name: 'v', hostPath: { path } }] };
+      return callsOf(judge, { object: ownedBy(namespace, name, { spec }) }).includes('fail');
+    };
+
+    expect([judge.outage.widened, judge.outage.leftOut]).toEqual(['containers', undefined]);
+    expect([
+      isRefused('team-1', 'agent', '/etc'),
+      isRefused('team-1', 'neighbour', '/var/lib/1'),
+      isRefused('team-0', 'any', '/var/lib/0'),
+      isRefused('team-0', 'any', '/etc'),
+    ]).toEqual([false, true, false, true]);
   });
 
   it.each([
@@ -130,14 +172,24 @@ describe('exceptions', () => {
     ]).toEqual([undefined, expected, expected !== 'ignore']);
   });
 
-  it('one whose condition no filter can have counts without it, and that is said', () => {
+  it.each([
+    [
+      'counts without it for its objects',
+      { objects: [{ kind: 'Pod', name: 'web' }] },
+      { widened: 'containers' },
+      'ignore',
+    ],
+    ['is left out if it names no objects', {}, { leftOut: ['e'] }, 'fail+ignore'],
+  ])('one whose condition no filter can have %s, and that is said', (_, spec, said, calls) => {
     const narrow = excepting('e', {
       policies: ['p'],
       ...when('object.spec.containers.sortBy(c, c.name)[0].name == object.kind'),
+      ...spec,
     });
     const judge = judgeOf(compile([...policy('p', NO_HOST), narrow]));
     const written = { object: podOf({ spec: { ...violating('a').spec, hostNetwork: true } }) };
-    expect([judge.outage.widened, callsOf(judge, written)]).toEqual(['containers', 'ignore']);
+    const { widened, leftOut } = judge.outage;
+    expect([{ widened, leftOut }, callsOf(judge, written)]).toEqual([said, calls]);
   });
 
   it('one for containers counts for all where a policy counts them', () => {

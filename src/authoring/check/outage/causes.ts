@@ -6,7 +6,7 @@ import { someOf } from '#authoring/output';
 import { compileExpression } from '#compiler/compile';
 import { MUTATING_COPIES_SINCE } from '#compiler/native';
 import { UNFILTERED_PREFIX } from '#compiler/prefilter';
-import { outageInPhase, type Routing } from '#compiler/webhook';
+import { LEFT_OUT_FIX, outageInPhase, type Routing } from '#compiler/webhook';
 import type { CompiledMutatingPolicy, CompiledPolicies, Phase } from '#engine/policy';
 import type { ObjectFinding } from '../results.ts';
 
@@ -51,6 +51,8 @@ export interface RefusalEvidence {
   readonly unfiltered: readonly string[];
   /** Those of `applying` that keep a check out of the prefilter. */
   readonly partlyFiltered: readonly string[];
+  /** The exceptions that exempt it, and that the prefilter has left out. */
+  readonly leftOut: readonly string[];
 }
 
 /** Lists the validating policies with a variable that their author has left to the function. */
@@ -109,9 +111,15 @@ const TOO_LARGE = 'it is too large for the prefilter to judge';
 
 /** Explains why an outage refuses an object, and how to fix that. The first cause that fits wins. */
 export function explainRefusal(
-  { phase, violation, writerFinding, applying, unfiltered, partlyFiltered }: RefusalEvidence,
+  { phase, violation, writerFinding, applying, unfiltered, partlyFiltered, leftOut }: RefusalEvidence,
   { hasPrefilter, ...allUnfiltered }: UnfilteredBindings & { readonly hasPrefilter: boolean },
 ): Cause {
+  if (leftOut.length > 0)
+    return {
+      reason: `it needs exceptions that the prefilter cannot hold: ${leftOut.join(', ')}`,
+      fix: LEFT_OUT_FIX,
+    };
+
   if (violation)
     return {
       reason: `it complies only through a patch of postern; without it, ${violation.policy} says: ${violation.message}`,

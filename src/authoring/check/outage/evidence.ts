@@ -1,9 +1,9 @@
 /** Judges an object in further ways, to learn why an outage refuses it. causes.ts words the result. */
 import { someOf } from '#authoring/output';
-import { controllerUser } from '#authoring/simulate';
+import { combinePhases, controllerUser } from '#authoring/simulate';
 import { repairableFields } from '#compiler/compile';
-import { outageInPhase, type Routing } from '#compiler/webhook';
-import type { CompiledPolicies, Phase } from '#engine/policy';
+import { exceptionsLeftOut, outageInPhase, type Routing } from '#compiler/webhook';
+import { type CompiledPolicies, notedExceptions, type Phase } from '#engine/policy';
 import { once, stringAt } from '#engine/values';
 import { loadEngine } from '#runtime/admission';
 import type { JudgedRequest } from '../judge/context.ts';
@@ -45,6 +45,7 @@ export function createEvidence(setup: Setup, denying: CompiledPolicies, routing:
   // By phase, `closing` has the bindings for which an outage refuses every request, and not only violators.
   const closing = { hasPrefilter: routing.prefilter !== undefined, ...listUnfilteredBindings(routing, compiled) };
   const partlyFiltered = listPartlyFiltered(compiled);
+  const leftOut = exceptionsLeftOut(routing);
 
   const closedBindings = (phase: Phase): readonly string[] => {
     const { refusesViolators, refusesAll } = outageInPhase(phase, routing, compiled, []);
@@ -72,6 +73,7 @@ export function createEvidence(setup: Setup, denying: CompiledPolicies, routing:
       const matches = await findingsBy(matchJudges[phase]());
       const unfiltered = closing[phase].filter((name) => matches.some(({ binding }) => binding === name));
       const policies = matches.filter(({ binding = '' }) => !unfiltered.includes(binding)).map(({ policy }) => policy);
+      const used = usualRequests.filter((request) => request.dependent === dependent).flatMap(usedExceptions);
       const evidence = {
         phase,
         violation: violationWithoutPatches(await findingsBy(unpatched()), usual),
@@ -79,6 +81,7 @@ export function createEvidence(setup: Setup, denying: CompiledPolicies, routing:
         applying: [...new Set(policies)].filter(Boolean).sort(),
         unfiltered,
         partlyFiltered: partlyFiltered.filter((name) => policies.includes(name)),
+        leftOut: leftOut.filter((name) => used.includes(name)),
       };
       return explainRefusal(evidence, closing);
     },
@@ -99,6 +102,14 @@ export function createEvidence(setup: Setup, denying: CompiledPolicies, routing:
       return `it may have a patch of ${names} already, and its original is not known. Run this check on the Pod as its creator writes it`;
     },
   };
+}
+
+/** Names the exceptions that have excused a violation of a request, or kept a mutation from it. */
+function usedExceptions({ answer }: JudgedRequest): readonly string[] {
+  if (answer.kind !== 'admission') return [];
+
+  const ofValidations = combinePhases(answer).decisions.flatMap(({ message }) => notedExceptions(message));
+  return [...ofValidations, ...(answer.mutated?.excepted ?? []).map(({ exception }) => exception)];
 }
 
 /** Whether the subject is a stored Pod that is made from no template which is judged. A static Pod needs no admission. */

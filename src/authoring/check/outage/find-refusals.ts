@@ -4,8 +4,14 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { chooseCopiedMutations } from '#authoring/lint';
-import type { Io } from '#authoring/output';
-import { configurationsOf, planRouting, type RoutingOptions, type WebhookConfiguration } from '#compiler/webhook';
+import { type Io, printDiagnostics } from '#authoring/output';
+import {
+  configurationsOf,
+  leftOutWarnings,
+  planRouting,
+  type RoutingOptions,
+  type WebhookConfiguration,
+} from '#compiler/webhook';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { type CompiledMutatingPolicy, type CompiledPolicies, canDeny, type Phase } from '#engine/policy';
 import { once } from '#engine/values';
@@ -107,6 +113,7 @@ export async function findRefusals(
 function judgesFor(setup: Setup, { installed = [], installedCopies = [], ...options }: OutageOptions, io: Io): Judges {
   const { compiled } = setup;
   const { routing } = planRouting([compiled], options);
+  printDiagnostics(leftOutWarnings(routing), io);
   // The address is never called: only the webhooks' rules, selectors and conditions are evaluated.
   const generated = configurationsOf(routing, { url: 'https://postern.invalid' }).map(({ object }) => object);
 

@@ -64,10 +64,15 @@ export interface Marks {
    */
   of(exception: CompiledException, policies: ReadonlySet<string>): readonly string[];
   /**
-   * The policies whose filter excepts more than the exceptions say: a clause cannot tell containers apart, or an
-   * exception's match conditions cannot be translated. `unlessExcepted` fills it, so read it after those calls.
+   * The policies whose filter excepts more than the exceptions say: a clause cannot tell containers apart, or the match
+   * conditions of an exception with `objects` cannot be translated. `unlessExcepted` fills it, so read it after those calls.
    */
   readonly widened: ReadonlySet<string>;
+  /**
+   * The names of the exceptions without `objects` whose match conditions cannot be translated. Those count as false, or
+   * the exception would cover its whole namespaces. `unlessExcepted` fills this too.
+   */
+  readonly untranslated: ReadonlySet<string>;
 }
 
 /**
@@ -78,6 +83,9 @@ interface ExceptablePart {
   readonly policy: string;
   readonly check: string | undefined;
 }
+
+/** Exceptions with the same mark. */
+type ExceptionGroup = readonly [CompiledException, ...CompiledException[]];
 
 /** Numbers the checks that these exceptions cover, and returns the functions that write and test their marks. */
 export function marksFor(
@@ -103,23 +111,31 @@ export function marksFor(
   const excepted = new Set(groups.flat().map(({ policy }) => policy));
 
   const widened = new Set<string>();
+  const untranslated = new Set<string>();
   // An index into this list is the second number of a mark: the 1 in `4?1`.
   const variantKeys = [...new Set(exceptions.filter(namesValues).map(markedValuesKey))];
   const markOf = (number: number, exception: CompiledException): string =>
     namesValues(exception) ? `${number}?${variantKeys.indexOf(markedValuesKey(exception))}` : String(number);
 
-  // The CEL of an exception's match conditions. Where a filter cannot express them, they count as true.
-  const holdsFor = (policy: string, exception: CompiledException, of: Case, root: Root): Node => {
+  // The CEL of the match conditions that a group of exceptions shares. Where a filter cannot express them, they count
+  // as true only if the exceptions name their workloads.
+  const holdsFor = (policy: string, group: ExceptionGroup, of: Case, root: Root): Node => {
+    const [exception] = group;
     if (!exception.matchConditions) return TRUE;
     const holds = conditionsHold(exception.matchConditions, of, root, evaluator);
+    if (!holds && !exception.objects) {
+      for (const { name } of group) untranslated.add(name);
+      return FALSE;
+    }
     if (!holds) widened.add(policy);
 
     const followsNew = root === 'old' && extendsToOldObject(exception);
-    return or(holds ?? TRUE, followsNew ? holdsFor(policy, exception, of, 'pod') : FALSE);
+    return or(holds ?? TRUE, followsNew ? holdsFor(policy, group, of, 'pod') : FALSE);
   };
 
   return {
     widened,
+    untranslated,
     isExcepted: (policy) => excepted.has(policy),
 
     of(exception, wanted) {
@@ -148,7 +164,7 @@ export function marksFor(
           values: group[0].containerValues,
           lists: allowedLists(group[0]),
           hasConditions: group[0].matchConditions !== undefined,
-          holds: (root) => holdsFor(policy.name, group[0], of, root),
+          holds: (root) => holdsFor(policy.name, group, of, root),
           // An exception without `containers` has a mark without a slash, such as `4?1`, which is for all containers. A
           // plain `4` does not count here, because `unexcepted` tests for that.
           isForAll: namesValues(group[0]) && group.some(({ containers }) => !containers),
@@ -218,12 +234,13 @@ function markedContainers(exception: CompiledException): readonly string[] | und
 
 /** Returns a key for what the second number of a mark stands for. Images that go into the marks are not part of it. */
 function markedValuesKey(exception: CompiledException): string {
-  const { images, containerValues, matchConditions } = exception;
+  const { images, containerValues, matchConditions, objects } = exception;
   return JSON.stringify([
     hasImagesInMarks(exception) || images,
     containerValues,
     allowedLists(exception),
     matchConditions?.map(({ expression }) => expression.source),
+    matchConditions !== undefined && objects !== undefined,
   ]);
 }
 

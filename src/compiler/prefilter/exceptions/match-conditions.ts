@@ -2,8 +2,8 @@
  * Translates the `matchConditions` of an exception into a part of a filter, so that the webhook which fails closed
  * spares only the requests that meet them.
  *
- * marks.ts calls this for each case (one operation on one resource). Without an exact translation it takes the
- * conditions as true, and reports the exception as widened.
+ * marks.ts calls this for each case (one operation on one resource). Without an exact translation it widens the
+ * exception, or leaves it out.
  */
 
 import { environment } from '#compiler/compile/expressions/compile-expression.ts';

@@ -1,10 +1,10 @@
 /**
- * Sets how exactly the two webhooks know the exceptions. Exceptions that do not fit into the configuration are widened,
- * never dropped, so that no excepted workload stops.
+ * Sets how exactly the two webhooks know the exceptions.
  *
  * The *closed* webhook gets what an outage must refuse, so it leaves out requests with an exception. The *open* one
- * sends those, and the function decides them exactly. So widening only admits more during an outage. ../entry-filter.ts
- * tries each of `PRECISIONS` until the filter fits.
+ * sends those, and the function decides them exactly. So widening only admits more during an outage, and never more
+ * than the workloads that an exception names. ../entry-filter.ts tries each of `PRECISIONS` until the filter fits, and
+ * then leaves exceptions out (left-out.ts).
  */
 import { type CompiledException, type CompiledPolicy, isPattern, namesValues } from '#engine/policy';
 import { groupsOf } from '#engine/values';
@@ -15,12 +15,13 @@ import { type Marks, marksFor } from './marks.ts';
 
 /**
  * How much of an exception is kept. `containers` keeps all of it. `workloads` drops its containers, images, values and
- * match conditions. `namespaces` also drops its objects. `policies` keeps only its policies and checks.
+ * match conditions. `namespaces` also drops its objects.
  */
-type Level = 'containers' | 'workloads' | 'namespaces' | 'policies';
+type Level = 'containers' | 'workloads' | 'namespaces';
 
 export interface ExceptionPrecision {
-  readonly closed: Level;
+  /** It applies only to the exceptions that have `objects`. Any other would cover its whole namespaces. */
+  readonly closed: Exclude<Level, 'namespaces'>;
   /**
    * A wider level here only costs calls. It must not be narrower than `closed`, or neither webhook would send the
    * requests between the two.
@@ -33,8 +34,6 @@ export const PRECISIONS: readonly ExceptionPrecision[] = [
   { closed: 'containers', open: 'workloads' },
   { closed: 'containers', open: 'namespaces' },
   { closed: 'workloads', open: 'namespaces' },
-  { closed: 'namespaces', open: 'namespaces' },
-  { closed: 'policies', open: 'policies' },
 ];
 
 /** The exceptions of one entry, at one precision. */
@@ -44,10 +43,10 @@ export interface EntryExceptions {
   closed(tests: readonly FilterTest[]): LookUp;
   open(tests: readonly FilterTest[]): LookUp;
   /**
-   * How far the closed conditions built so far have widened exceptions. `undefined` if they are exact. Routings store
+   * Set if the closed conditions built so far have widened exceptions, and `undefined` if they are exact. Routings store
    * this value. It is not a `Level`: `containers` means that all containers of an excepted workload are let through.
    */
-  widened(): 'containers' | 'namespaces' | 'policies' | undefined;
+  widened(): 'containers' | undefined;
 }
 
 /**
@@ -62,7 +61,9 @@ export function exceptionsAt(
 ): EntryExceptions {
   const distinct = groupsOf(policies, ({ name }) => name).map(([policy]) => policy);
   const relevant = all.filter((exception) => distinct.some(({ name }) => exception.policies.includes(name)));
-  const exceptions = relevant.map((exception) => widenedTo(precision.closed, exception));
+  const exceptions = relevant.map((exception) =>
+    exception.objects ? widenedTo(precision.closed, exception) : exception,
+  );
   const marks = marksFor(distinct, exceptions, evaluator);
 
   // A condition looks up only the exceptions of the policies that its tests read.
@@ -90,11 +91,9 @@ export function exceptionsAt(
         ANY_MARK,
       ),
     widened() {
-      const { closed } = precision;
-      if (closed === 'namespaces' || closed === 'policies') return closed;
-
       const hasDroppedLimits =
-        closed === 'workloads' && relevant.some((exception) => exception.containers || namesValues(exception));
+        precision.closed === 'workloads' &&
+        relevant.some((exception) => exception.objects && (exception.containers || namesValues(exception)));
       return hasDroppedLimits || marks.widened.size > 0 ? 'containers' : undefined;
     },
   };
@@ -117,10 +116,6 @@ function forOpen(row: ExceptionRow, level: Level): ExceptionRow {
 /** Removes the restrictions of an exception that the level does not keep, so that it covers more. */
 function widenedTo(level: Level, exception: CompiledException): CompiledException {
   if (level === 'containers') return exception;
-  const { containers, images, containerValues, matchConditions, objects, namespaces, ...rest } = exception;
-  return {
-    ...rest,
-    ...(objects && level === 'workloads' && { objects }),
-    ...(namespaces && level !== 'policies' && { namespaces }),
-  };
+  const { containers, images, containerValues, matchConditions, objects, ...rest } = exception;
+  return { ...rest, ...(objects && level === 'workloads' && { objects }) };
 }

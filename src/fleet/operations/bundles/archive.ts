@@ -11,6 +11,7 @@ import { RELEASE } from '#runtime/serve/release.ts';
 import { without } from '../without.ts';
 import { fetchBundle } from './bundles.ts';
 import {
+  addedExceptions,
   changesSeveralEntries,
   covers,
   type FleetRouting,
@@ -143,7 +144,8 @@ function createRoutingMaker(): MakeRouting {
     if (same) return withLabels(same, request.labels);
 
     const views = others.map(({ compiled, labels }) => viewOf(compiled, { labels }));
-    const made = makeRouting(main.compiled, views, { ...request, knownEntries: known?.entries });
+    const newExceptions = others.flatMap(({ compiled }) => addedExceptions(compiled, main.compiled));
+    const made = makeRouting(main.compiled, views, { ...request, newExceptions, knownEntries: known?.entries });
     byContent.set(content, made);
     return made;
   };

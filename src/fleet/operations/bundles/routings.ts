@@ -7,7 +7,15 @@ import { createHash } from 'node:crypto';
 import { planRouting, type Routing, type RoutingOptions, uncoveredBindings } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Labels } from '#engine/kubernetes';
-import { allPolicies, type CompiledPolicies, namesPolicy, paramConflicts, viewOf } from '#engine/policy';
+import {
+  allPolicies,
+  type CompiledException,
+  type CompiledPolicies,
+  namesPolicy,
+  paramConflicts,
+  scopeOfException,
+  viewOf,
+} from '#engine/policy';
 import { hasRange, policiesOfEntry } from '#engine/webhook';
 import {
   BundleError,
@@ -70,6 +78,14 @@ export function makeRouting(
     request.lacksFacts ? [] : views.map((view) => factsNeeded(planned, view, request.narrowsFacts)),
   );
   return withLabels({ routing: { ...planned, labels, facts }, diagnostics }, labels);
+}
+
+/** Names the exceptions of `after` that `before` lacks, or has with other policies or another scope. */
+export function addedExceptions(before: CompiledPolicies, after: CompiledPolicies): readonly string[] {
+  const keyOf = (exception: CompiledException): string =>
+    canonicalJson([exception.name, exception.policies, exception.mutations ?? [], scopeOfException(exception)]);
+  const known = new Set(before.exceptions?.map(keyOf));
+  return (after.exceptions ?? []).filter((exception) => !known.has(keyOf(exception))).map(({ name }) => name);
 }
 
 /**

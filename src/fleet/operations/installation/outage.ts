@@ -50,7 +50,7 @@ const OLD_FILTER =
  * Describes an outage in one sentence. For each list, it claims only what test/cluster/prefilter/outage.cluster.ts and
  * the property tests show.
  */
-function summarizeOutage({ refusesViolators, refusesAll, skips, patches, outdated, widened }: Outage): string {
+function summarizeOutage({ refusesViolators, refusesAll, skips, patches, outdated, widened, leftOut }: Outage): string {
   // `outdated` is set if the prefilter was compiled for other rules or exceptions than the function has by now.
   const { stillRefused = [], notYetRefused = [] } = outdated ?? {};
   const skippedEvenAfterSync = skips.filter((name) => !notYetRefused.includes(name));
@@ -60,6 +60,9 @@ function summarizeOutage({ refusesViolators, refusesAll, skips, patches, outdate
   const refused = [
     ...clause('refuses violators of', refusesViolators),
     ...clause('can refuse compliant requests too for', refusesAll),
+    ...clause('refuses the workloads of', leftOut, 'exceptions').map(
+      (text) => `${text}, which the prefilter cannot hold`,
+    ),
   ];
 
   // A binding whose rules have changed is in both lists.

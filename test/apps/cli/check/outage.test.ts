@@ -175,6 +175,21 @@ it.each([
   expect(out).toContain(cause);
 });
 
+it('--outage names an exception that the prefilter leaves out, also if no object needs it', async () => {
+  const expression = "object.spec.containers.sortBy(c, c.name)[0].name != object.kind && object.metadata.name == 'web'";
+  const odd = exception('odd', {
+    policies: ['team'],
+    matchConditions: [{ name: 'a', expression }],
+    expires: '2099-01-01',
+  });
+  const check = ['check', '-', '-f', await folderWith([...policy('team', HAS_TEAM), odd]), '--outage'];
+
+  const [needing, other] = [await run(check, [pod('web')]), await run(check, [pod('other')])];
+
+  expect([needing.code, needing.out]).toEqual([1, expect.stringContaining('the prefilter cannot hold: odd')]);
+  expect(other.err).toContain('an outage refuses their workloads: odd');
+});
+
 /** A mutation without `posternNeedsPatch`, for which each request that it matches is sent. */
 function alwaysSent(name, spec = {}, bindingSpec = {}) {
   const [mutation, binding] = addsTeam('true');
