@@ -40,9 +40,9 @@ export function timedException(
   const applies = simplify(not(condition));
   const spec = {
     [policy.isMutating ? 'mutations' : 'policies']: [policy.name],
-    ...(applies.value === true
-      ? { namespaces: ['*'] }
-      : { matchConditions: [{ name: 'imported', expression: printCel(applies) }] }),
+    // The condition tests whatever namespaces the original names.
+    namespaces: ['*'],
+    ...(applies.value !== true && { matchConditions: [{ name: 'imported', expression: printCel(applies) }] }),
     reason: `${IMPORTED_REASON} ${namespace ? `${namespace}/` : ''}${source.manifest.name}.`,
     owner: namespace || 'cluster administrators',
     expires,

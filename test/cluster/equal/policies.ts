@@ -164,6 +164,7 @@ const EXCEPTION = {
   metadata: { name: 'step2' },
   spec: {
     policies: ['validate-label'],
+    namespaces: ['*'],
     matchConditions: [{ name: 'step', expression: EXCEPTED }],
     reason: 'a story needs one',
     owner: 'judge',

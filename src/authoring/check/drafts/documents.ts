@@ -140,7 +140,7 @@ function exceptionDocument(
     owner: owner ?? (namespace || 'cluster administrators'),
     expires,
   };
-  // An object without a namespace can have containers, or the name of a namespaced kind.
+  // An object without a namespace can be of a kind that has the name of a namespaced one.
   const everywhere = lacksNamespaces({ ...spec, objects: objects.map(({ kind }) => ({ kind })) }) && {
     namespaces: ['*'],
   };

@@ -85,7 +85,7 @@ export const EXCEPTION_SCHEMA = v.strictObject({
     clusters: v.exactOptional(described('Names of clusters. By default all.', some(name))),
     namespaces: v.exactOptional(
       described(
-        'Names, or patterns like `team-*`. `["*"]` means all. An exception for a workload needs this or `matchConditions`.',
+        'Names, or patterns like `team-*`. `["*"]` means all. Required, unless all `objects` are of kinds without a namespace.',
         some(pattern),
       ),
     ),

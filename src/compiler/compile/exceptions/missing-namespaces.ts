@@ -1,6 +1,6 @@
 /**
- * Finds the exceptions for a workload that name no namespaces. One for the DaemonSet `node-agent` exempts that name in
- * every namespace, and any team can choose it.
+ * Finds the exceptions that name no namespaces. One for the DaemonSet `node-agent` exempts that name in every namespace,
+ * and any team can choose it. The same holds for an image, and for whatever a match condition tests.
  *
  * The compiler only warns, because recovery publishes old commits. `lint` fails, and a guard of `publish` and `sync`
  * stops for such an exception that is new or changed.
@@ -8,7 +8,7 @@
 import type { Diagnostic } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { CREATES } from '#engine/policy';
-import { type Json, objectsAt, stringAt, stringsAt, valueAt } from '#engine/values';
+import { type Json, objectsAt, stringAt, valueAt } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
 
 /** The code for an exception that surely lacks its namespaces. */
@@ -22,33 +22,39 @@ export function isEveryNamespace(namespaces: readonly string[] | undefined): boo
   return namespaces?.length === 1 && namespaces[0] === '*';
 }
 
-/** Whether the `spec` of an exception selects namespaced objects only by names that anybody can choose. */
+/**
+ * Whether the `spec` of an exception has no `namespaces`, although it is not only for objects without a namespace. A kind
+ * of unknown scope counts as namespaced only if the exception names containers.
+ */
 export function lacksNamespaces(spec: Json | undefined, definitions: Definitions = []): boolean {
-  const isForWorkloads =
-    stringsAt(spec, 'containers').length > 0 || kindsOf(spec).some((kind) => isNamespaced(kind, definitions));
-  return isForWorkloads && !isLimited(spec);
+  if (hasField(spec, 'namespaces')) return false;
+
+  const kinds = kindsOf(spec);
+  return kinds.length === 0 || kinds.some((kind) => isNamespaced(kind, definitions) ?? hasField(spec, 'containers'));
 }
 
 /** Warns of an exception that lacks its namespaces, or may lack them because the scope of a kind is unknown. */
 export function namespaceWarnings(document: PolicyDocument, definitions: Definitions): readonly Diagnostic[] {
   const spec = valueAt(document.object, 'spec');
-  const field = stringsAt(spec, 'containers').length > 0 ? 'containers' : 'objects';
-  const warning = { severity: 'warning', span: document.keySpan(['spec', field]) } as const;
+  if (hasField(spec, 'namespaces')) return [];
+
+  const span = document.keySpan(hasField(spec, 'objects') ? ['spec', 'objects'] : ['spec']);
+  const warning = { severity: 'warning', span } as const;
   const fix = 'add `namespaces`, or write `namespaces: ["*"]` if you mean all';
 
   if (lacksNamespaces(spec, definitions)) {
-    const message = `exception \`${document.name}\` exempts these names in every namespace, and any team can choose them`;
+    const message = `exception \`${document.name}\` holds in every namespace, so any team can use it`;
     return [{ ...warning, code: WITHOUT_NAMESPACES, message, help: fix }];
   }
 
   const unknown = kindsOf(spec).find((kind) => isNamespaced(kind, definitions) === undefined);
-  if (unknown === undefined || isLimited(spec)) return [];
+  if (unknown === undefined) return [];
   const message = `if a ${unknown} has a namespace, exception \`${document.name}\` exempts its name in every one`;
   return [{ ...warning, code: 'exception-of-unknown-scope', message, help: `${fix}, or if the kind has none` }];
 }
 
-function isLimited(spec: Json | undefined): boolean {
-  return ['namespaces', 'matchConditions'].some((field) => valueAt(spec, field) !== undefined);
+function hasField(spec: Json | undefined, field: string): boolean {
+  return valueAt(spec, field) !== undefined;
 }
 
 function kindsOf(spec: Json | undefined): readonly string[] {

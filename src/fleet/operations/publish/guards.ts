@@ -186,7 +186,7 @@ export const GUARDS = {
     pushFacts: 'off',
     sign: 'off',
   },
-  /** No new or changed exception for a workload lacks its namespaces. The compiler warns of each, also of old ones. */
+  /** No new or changed exception lacks its namespaces. The compiler warns of each, also of old ones. */
   exceptionEverywhere: {
     publish: 'stop',
     publishFile: 'off',

@@ -43,7 +43,7 @@ interface IntentBase {
 
 /** A bundle to publish, with what only its sources show. */
 export interface BundleToPublish extends EncodedBundle {
-  /** The names of its exceptions for workloads that have no `namespaces`. In a bundle, `["*"]` looks the same. */
+  /** The names of its exceptions that lack their `namespaces`. In a bundle, `["*"]` looks the same. */
   readonly exceptionsWithoutNamespaces?: readonly string[];
 }
 

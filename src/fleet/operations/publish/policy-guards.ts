@@ -23,7 +23,7 @@ import { bindingNamesFor, findIdleBindings, listBindings } from './idle-bindings
 import { type Intent, type MoveTarget, wayOf } from './intent.ts';
 import type { ChannelMember } from './members.ts';
 import { rolledBackIn, UndoesRollback } from './rolled-back.ts';
-import { checkExceptionNamespaces, wideExceptionWarnings } from './wide-exceptions.ts';
+import { checkExceptionNamespaces } from './wide-exceptions.ts';
 
 /** A move as the guards see it. */
 export interface GuardedMove extends MoveTarget {
@@ -62,7 +62,6 @@ export async function guardPolicies(fleet: Fleet, given: GuardedMove): Promise<r
   if (bringsBundle && isEnforced && !allowFailing) warnings.push(...(await guardFailures(fleet, move, way)));
   if (bringsBundle && isEnforced)
     warnings.push(...(await runGuard('replacedFile', way, () => checkReplacedFile(fleet, move))));
-  if (bringsBundle) warnings.push(...wideExceptionWarnings(differences, compiled, fleet.now()));
   if (intent.kind === 'publish' && move.before && !allowAnyLoss)
     await runGuard('exceptionEverywhere', way, () => checkExceptionNamespaces(differences, intent.bundle));
 

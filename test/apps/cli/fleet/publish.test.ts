@@ -39,6 +39,7 @@ it.each([
 const agent = (more) =>
   exception('agent', {
     policies: ['maps'],
+    namespaces: undefined,
     objects: [{ kind: 'ConfigMap', name: 'a' }],
     expires: '2099-01-01',
     ...more,
@@ -46,6 +47,7 @@ const agent = (more) =>
 
 it.each([
   ['is new', [], agent(), {}, true],
+  ['has no limit at all', [], agent({ objects: undefined }), {}, true],
   ['gets a later date', [agent()], agent({ expires: '2099-02-01' }), {}, true],
   ['is new, with --allow-any-loss', [], agent(), { allowAnyLoss: true }, false],
   ['is new, and says all on purpose', [], agent({ namespaces: ['*'] }), {}, false],
@@ -59,6 +61,6 @@ it.each([
 
   const outcome = await syncFleet(world.fleet(), { ...built, ...flags }).catch(({ message }) => message);
 
-  expect(/agent would exempt a workload of that name in every namespace/.test(outcome)).toBe(stops);
-  expect(io.errors().includes('exempts these names in every namespace')).toBe(!written.spec.namespaces);
+  expect(/agent would hold in every namespace/.test(outcome)).toBe(stops);
+  expect(io.errors().includes('holds in every namespace')).toBe(!written.spec.namespaces);
 });

@@ -1,4 +1,4 @@
-/** An exception for a workload names its namespaces. */
+/** An exception names its namespaces. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -8,7 +8,10 @@ import { compilation, compile, exception, policy } from '../../../support/fixtur
 
 const PODS = policy('pods', "object.spec.containers.all(c, c.image != 'bad')", { resources: ['*'] });
 const named = (...kinds) => ({ objects: kinds.map((kind) => ({ kind, name: 'agent' })) });
-const withException = (spec) => [PODS, exception('agent', { policies: ['pods'], expires: '2099-01-01', ...spec })];
+const withException = (spec) => [
+  PODS,
+  exception('agent', { policies: ['pods'], namespaces: undefined, expires: '2099-01-01', ...spec }),
+];
 const definition = (kind, scope) => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
@@ -34,7 +37,17 @@ it.each([
   ['kinds without a namespace', named('ClusterRole', 'Namespace', 'Tenant'), []],
   ['a DaemonSet in a namespace', { ...named('DaemonSet'), namespaces: ['shop'] }, []],
   ['a DaemonSet in all namespaces on purpose', { ...named('DaemonSet', 'Gadget'), namespaces: ['*'] }, []],
-  ['a DaemonSet with a condition', { ...named('DaemonSet'), matchConditions: [{ name: 'a', expression: 'true' }] }, []],
+  [
+    'a DaemonSet with a condition',
+    { ...named('DaemonSet'), matchConditions: [{ name: 'a', expression: 'true' }] },
+    FAILS,
+  ],
+  ['everything', {}, FAILS],
+  ['an image', { images: ['busybox'] }, FAILS],
+  ['a condition', { matchConditions: [{ name: 'a', expression: 'true' }] }, FAILS],
+  ['containers of a kind of unknown scope', { ...named('Gadget'), containers: ['agent'] }, FAILS],
+  ['containers of a kind without a namespace', { ...named('Tenant'), containers: ['agent'] }, []],
+  ['everything on purpose', { namespaces: ['*'] }, []],
   ['`*` beside a namespace', { namespaces: ['shop', '*'] }, ['error pattern-matches-everything']],
 ])('what `lint` says of an exception for %s', (_, spec, expected) => {
   const objects = [...withException(spec).flat(), ...DEFINITIONS];

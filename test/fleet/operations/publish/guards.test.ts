@@ -24,6 +24,7 @@ const LOGIN = policy('login', 'true', withParam({ name: 's', namespace: 'a' }, '
 const FAILING = policy('typo', 'object.dta.owner != ""');
 const EVERYWHERE = exception('agent', {
   policies: ['maps'],
+  namespaces: undefined,
   objects: [{ kind: 'ConfigMap', name: 'agent' }],
   expires: '2099-01-01',
 });
@@ -144,7 +145,7 @@ const FAULTS = {
     },
   },
   exceptionEverywhere: {
-    says: /agent would exempt a workload of that name in every namespace/,
+    says: /agent would hold in every namespace/,
     next: [MAPS, EVERYWHERE],
     ofSources: { exceptionsWithoutNamespaces: ['agent'] },
   },

@@ -202,7 +202,6 @@ describe('groups', () => {
       'exception e: there is no cluster `prd`',
       expect.stringContaining('prod: its labels select no param `p`'),
       expect.stringMatching(/^in prod, binding \S+ would refuse every request/),
-      expect.stringContaining('Exception e turns off maps for all objects'),
     ]);
   });
 
