@@ -71,7 +71,7 @@ describe('the filters of one configuration', () => {
       filter: filterIn(own, subject, compiled),
       ...failModeOf(subject, own),
     }));
-    return { entry: own, members, exceptions: [] };
+    return { entry: own, members, exceptions: { all: [], added: [] } };
   }
 
   /** Returns for each entry the bindings that keep their filter. */
