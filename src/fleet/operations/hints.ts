@@ -30,6 +30,7 @@ const WORKFLOW_SYNCS: ReadonlyMap<string, string> = new Map([
   ['', "the workflow's action `sync`"],
   ['--no-publish', "the workflow's action `sync` with the input `no-publish`"],
   ['--no-publish --allow-any-loss', "the workflow's action `sync` with the inputs `no-publish` and `allow-any-loss`"],
+  ['--refresh', "the workflow's action `finish`"],
   ['--republish', "the workflow's action `sync` with the input `republish`"],
   ['--shadow --impact', "the workflow's action `shadow`"],
 ]);

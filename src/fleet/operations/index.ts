@@ -88,7 +88,13 @@ export { describeEndings } from './rollout/time-warnings.ts';
 export { otherOwnerWarning } from './state/owner.ts';
 export { connectCluster, endOldToken, rotateToken, rotateWithoutCluster } from './sync/by-hand.ts';
 export { disconnectCluster, refuseReportedWebhooks, uninstallCluster } from './sync/disconnect.ts';
-export { type DirectCluster, type FinishedMove, finishMove, listDirectClusters } from './sync/finish-move.ts';
+export {
+  type DirectCluster,
+  type FinishedMove,
+  finishMove,
+  listDirectClusters,
+  listSuspendedExports,
+} from './sync/finish-move.ts';
 export type { SyncRequest } from './sync/plan-channels.ts';
 export { refreshRequest } from './sync/refresh.ts';
 export { renewUrls } from './sync/renew-urls.ts';

@@ -27,12 +27,17 @@ export async function findRemaining(fleet: Fleet, plan: MovePlan, io: Io): Promi
   return { pending, unconfirmed, nativeCopiesDue, outdated, open };
 }
 
-export function withoutUpdated(remaining: Remaining, updated: readonly string[]): Remaining {
+/** `withNativeCopies` are further clusters, of which only the native copies were updated. */
+export function withoutUpdated(
+  remaining: Remaining,
+  updated: readonly string[],
+  withNativeCopies: readonly string[] = [],
+): Remaining {
   const left = (names: readonly string[]): readonly string[] => names.filter((name) => !updated.includes(name));
   return {
     pending: left(remaining.pending),
     unconfirmed: left(remaining.unconfirmed),
-    nativeCopiesDue: left(remaining.nativeCopiesDue),
+    nativeCopiesDue: left(remaining.nativeCopiesDue).filter((name) => !withNativeCopies.includes(name)),
     outdated: left(remaining.outdated),
     open: remaining.open,
   };
@@ -95,6 +100,20 @@ export function outageLines({ project }: Fleet, { sync }: MovePlan, { outdated, 
     ),
     ...group('gains a Deny binding, but fails open, so an outage of the function admits its violators', open),
   ];
+}
+
+/** Says what the step after a rollback does not do, if a declared cluster needs that step. */
+export function limitOfStep({ project }: Fleet, { restored }: MovePlan, remaining: Remaining): readonly string[] {
+  const { pending, nativeCopiesDue, outdated } = remaining;
+  const needsStep = [...pending, ...nativeCopiesDue, ...outdated].some((name) => Object.hasOwn(project.clusters, name));
+  if (!restored || !needsStep) return [];
+  return [
+    'that step leaves out a cluster that is suspended, or has edited webhooks or an unsynced change of postern.yaml (docs/operate/rollouts.md#a-cluster-is-not-updated)',
+  ];
+}
+
+export function suspendedLines(names: readonly string[]): readonly string[] {
+  return group('stays suspended, and gets the rollback with the sync that ends the suspension', names);
 }
 
 function group(title: string, names: readonly string[]): readonly string[] {

@@ -9,6 +9,7 @@ import {
   finishMove,
   type Intent,
   listDirectClusters,
+  listSuspendedExports,
   type MovePlan,
   makeMove,
   readClusters,
@@ -22,15 +23,17 @@ import { candidateLines, moveLines } from './move-lines.ts';
 import {
   clusterLines,
   findRemaining,
+  limitOfStep,
   needsUpdate,
   outageLines,
   outdatedPatchLines,
   type Remaining,
+  suspendedLines,
   unfinishedRollback,
   withoutUpdated,
 } from './remaining-steps.ts';
 import { clustersAsJson, textRows } from './sync-report.ts';
-import { rowsOf } from './sync-rows.ts';
+import { rowsOf, type SyncedCluster } from './sync-rows.ts';
 import { listClusterWarnings } from './sync-warnings.ts';
 
 export const MOVE_FLAGS = {
@@ -63,9 +66,11 @@ export async function runMove(
   printDiagnostics(plan.diagnostics, io);
   const direct = updatesClusters ? await findDirectClusters(fleet, intent) : [];
   const isDirect = (name: string): boolean => direct.some((cluster) => cluster.name === name);
-  const pendingElsewhere = plan.pending.filter((name) => !isDirect(name));
+  const suspendedExports = plan.restored ? await listSuspendedExports(fleet, Object.keys(fleet.project.clusters)) : [];
+  const isElsewhere = (name: string): boolean => !isDirect(name) && !suspendedExports.includes(name);
+  const pendingElsewhere = plan.pending.filter(isElsewhere);
   say([
-    ...outdatedPatchLines(plan, (name) => !isDirect(name)),
+    ...outdatedPatchLines(plan, isElsewhere),
     ...unfinishedRollback(plan, pendingElsewhere, isDryRun),
     ...candidateLines(plan, isDryRun),
     ...moveLines(plan, isDryRun),
@@ -77,7 +82,7 @@ export async function runMove(
   if (direct.length > 0) io.progress(`updating ${plural(direct.length, 'cluster')}`);
   const finished = await finishMove(fleet, plan, direct, isDryRun);
   const clusters = listReported(finished, needed);
-  say(textRows(rowsOf({ clusters, moves: [plan] }, isDryRun, 'not updated'), io));
+  say(textRows(rowsOf({ clusters, moves: [plan] }, isDryRun, failureLabel), io));
   for (const warning of listClusterWarnings(clusters, plan)) io.err(`warning: ${warning}\n`);
 
   if (updatesClusters) await warnOfSuspensions(fleet, intent, io);
@@ -87,12 +92,18 @@ export async function runMove(
   const remaining = withoutUpdated(
     needed,
     updated.map(({ name }) => name),
+    finished.withNativeCopies,
   );
+  // A suspended cluster follows no rules, and the step after a rollback leaves it alone.
+  const suspended = plan.restored ? [...finished.suspended, ...suspendedExports] : [];
+  const steps = withoutUpdated(remaining, suspended);
   say([
-    ...outdatedPatchLines(plan, (name) => isDirect(name) && remaining.nativeCopiesDue.includes(name)),
-    ...unfinishedRollback(plan, remaining.pending.filter(isDirect), isDryRun),
-    ...clusterLines(plan, remaining),
-    ...outageLines(fleet, plan, remaining),
+    ...outdatedPatchLines(plan, (name) => isDirect(name) && steps.nativeCopiesDue.includes(name)),
+    ...unfinishedRollback(plan, steps.pending.filter(isDirect), isDryRun),
+    ...clusterLines(plan, steps),
+    ...outageLines(fleet, plan, steps),
+    ...limitOfStep(fleet, plan, steps),
+    ...suspendedLines(suspended.filter((name) => needsUpdate(remaining, name))),
     ...(isDryRun ? ['dry run: nothing was published'] : []),
   ]);
   if (isJson) io.out(`${JSON.stringify(moveAsJson(plan, remaining, clusters, isDryRun), null, 2)}\n`);
@@ -118,10 +129,18 @@ async function warnOfSuspensions(fleet: Fleet, { channel }: Intent, io: Io): Pro
   }
 }
 
-/** Lists the rows of the report. A cluster that was not read gets one only if it needs an update. */
+/** Lists the rows of the report. A cluster that was left alone, or not even read, gets one only if it needs an update. */
 function listReported({ results, unread }: FinishedMove, needed: Remaining): FinishedMove['results'] {
-  const left = [...unread].filter(([name]) => needsUpdate(needed, name)).sort();
-  return [...results, ...left.map(([name, failure]) => ({ name, actions: [], diagnostics: [], failure }))];
+  const isLeftAlone = ({ failure, delivered, actions }: SyncedCluster): boolean =>
+    failure !== undefined && !delivered && actions.length === 0;
+  const left = [...unread].sort().map(([name, failure]) => ({ name, actions: [], diagnostics: [], failure }));
+  return [...results, ...left].filter((result) => !isLeftAlone(result) || needsUpdate(needed, result.name));
+}
+
+/** Says how far a cluster has got in spite of its `failure`. */
+function failureLabel({ actions, delivered }: SyncedCluster): string {
+  if (delivered) return actions.length > 0 ? 'updated, not verified' : 'needs no change, not verified';
+  return actions.length > 0 ? 'partly updated' : 'not updated';
 }
 
 function moveAsJson(

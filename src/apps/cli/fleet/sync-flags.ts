@@ -23,7 +23,7 @@ export const SYNC_FLAGS = {
   },
   'no-publish': { help: 'only give the clusters the webhooks for what is published; a canary or shadow stays one' },
   refresh: {
-    help: 'for a schedule: as --no-publish, but only for clusters that have an expired exception, lack a promotion or a rollback, or wait for a second sync, and are not suspended; twice a day it also renews the URLs of the webhooks; if nothing is due, the standard output is empty',
+    help: 'for a schedule: as --no-publish, but only for clusters that have an expired exception, lack a promotion or a rollback, or wait for a second sync, and are not suspended; it finishes no promotion or rollback where postern.yaml has an unsynced change; twice a day it also renews the URLs of the webhooks; if nothing is due, the standard output is empty',
   },
   out: {
     value: 'folder',

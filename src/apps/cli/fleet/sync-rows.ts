@@ -23,13 +23,13 @@ const MOST_ALIKE = 5;
 const MOST_NAMED = 3;
 
 /**
- * First the lines that clusters share, then the result of each cluster with its own lines. `failedText` is the state of
- * a cluster that has not got its changes.
+ * First the lines that clusters share, then the result of each cluster with its own lines. `failureLabel` names the state
+ * of a cluster with a `failure`.
  */
 export function rowsOf(
   { clusters, moves }: Pick<SyncResult, 'clusters' | 'moves'>,
   isDryRun: boolean,
-  failedText = 'failed',
+  failureLabel: (result: SyncedCluster) => string = () => 'failed',
 ): readonly Row[] {
   const namedAbove = listNamedBindings(moves);
   const all = clusters.flatMap((one) =>
@@ -47,7 +47,7 @@ export function rowsOf(
   };
   const own = clusters.map((one) => ({
     ...heading([one.name]),
-    state: stateOf(one, isDryRun, one.delivered ? 'failed' : failedText),
+    state: stateOf(one, isDryRun, failureLabel(one)),
     lines: linesOf(one, namedAbove).filter((line) => owners.get(withoutName(line, one.name))?.length === 1),
   }));
   const withoutLines = own.filter(({ lines }) => lines.length === 0);

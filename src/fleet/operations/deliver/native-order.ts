@@ -3,10 +3,15 @@
  * see its param. So param watches, which make the API server watch a kind of param, are applied well before the
  * bindings. And the params that the connection record lists are deleted well after them.
  */
+
 import { type ClusterClient, type ObjectReference, referenceOf } from '#cluster-client';
 import { isParamWatch } from '#compiler/native';
 import type { JsonObject } from '#engine/values';
+import type { Cluster } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
+import { joinReferences } from '../objects/objects.ts';
+import type { Plan } from '../plan/plan.ts';
+import { updateRecord } from './record.ts';
 
 /**
  * k8s: the API server reads its policies once a second, and only then begins to watch their params. It reports neither.
@@ -39,6 +44,23 @@ export function pruneNative(
   references: readonly ObjectReference[],
 ): Promise<void> {
   return inTwoSteps(fleet, references, (reference) => !isForParams(reference), client.delete);
+}
+
+/**
+ * Adds a plan's native objects to the record of the stored `cluster`, and returns its updated document. Call it before
+ * they are applied, so that the next sync finds them if this command is killed.
+ */
+export function recordNative(fleet: Fleet, plan: Plan, cluster: Cluster): Promise<Cluster> {
+  const native = joinReferences(nativeReferences(plan), plan.connection.record.native);
+  return updateRecord(fleet, plan.request.name, cluster, { native });
+}
+
+/**
+ * The native objects to record, so that a later sync can prune them. A param watch must never be pruned: it is a policy
+ * that matches nothing, and keeps the API server watching a kind of param.
+ */
+export function nativeReferences({ nativeCopies }: Plan): readonly ObjectReference[] {
+  return nativeCopies.objects.map(referenceOf).filter((reference) => !isParamWatch(reference));
 }
 
 async function inTwoSteps<Item>(

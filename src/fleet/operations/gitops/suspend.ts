@@ -3,7 +3,9 @@
 import { join, relative } from 'node:path';
 import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
-import type { Disk } from '../fleet.ts';
+import type { Cluster } from '#runtime/bundle';
+import type { Disk, Fleet } from '../fleet.ts';
+import { deliveryFor } from '../hints.ts';
 import { withEntries } from '../objects/installed.ts';
 import { parseManifestObjects } from '../objects/manifest-text.ts';
 import { DIGEST_ANNOTATION } from '../objects/objects.ts';
@@ -20,9 +22,11 @@ import {
 } from './folder.ts';
 import { webhooksIn } from './webhooks-file.ts';
 
-/** Whether the files in a cluster's folder are suspended. False without such files. */
-export async function isExportSuspended(disk: Disk, folder: string): Promise<boolean> {
-  return isSuspended({ configurations: webhooksIn(await disk.readFile(join(folder, WEBHOOKS))) });
+/** Whether the exported files of a cluster are suspended. False without such files. */
+export async function areFilesSuspended(fleet: Fleet, name: string, cluster: Cluster): Promise<boolean> {
+  const delivery = deliveryFor(fleet.project, [[name, cluster]]);
+  if (delivery.kind !== 'export') return false;
+  return isSuspended({ configurations: webhooksIn(await fleet.readFile(join(delivery.folder, name, WEBHOOKS))) });
 }
 
 /**

@@ -5,7 +5,6 @@
  * (docs/reference/interfaces.md).
  */
 
-import { join } from 'node:path';
 import pMap from 'p-map';
 import { webhooksOf } from '#compiler/webhook';
 import type { Labels } from '#engine/kubernetes';
@@ -21,8 +20,8 @@ import { askFunction, type FunctionAnswer } from '../documents/deployed.ts';
 import { getsFiles, hasLeft } from '../documents/last-delivery.ts';
 import { readClustersWithLeaked } from '../documents/leaked-clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { isExportSuspended } from '../gitops/suspend.ts';
-import { deliveryFor, mayHaveHandWritten, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
+import { areFilesSuspended } from '../gitops/suspend.ts';
+import { mayHaveHandWritten, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
 import { functionOutage } from '../observe/function-outage.ts';
 import { olderPodsProblem } from '../pods/older-peers.ts';
 import { reserveWarnings } from '../rollout/reserve.ts';
@@ -247,11 +246,6 @@ async function examineCluster(
   const problem = 'problem' in state ? undefined : state.functionProblem;
   if (problem === undefined || !health.sender) return status;
   return (await areFilesSuspended(fleet, name, cluster)) ? asSuspended(status, problem) : status;
-}
-
-async function areFilesSuspended(fleet: Fleet, name: string, cluster: Cluster): Promise<boolean> {
-  const delivery = deliveryFor(fleet.project, [[name, cluster]]);
-  return delivery.kind === 'export' && isExportSuspended(fleet, join(delivery.folder, name));
 }
 
 /**

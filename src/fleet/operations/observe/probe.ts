@@ -73,6 +73,17 @@ export async function probeCluster(client: ClusterClient, kind: ProbeKind, quest
   return { kind: 'unknown', reason: causeInKubectl(text) || 'kubectl gave no answer to the probe' };
 }
 
+/** Whether the function was called in vain. One that does not know the token is not down. */
+export function isOutage({
+  kind,
+  code,
+}: {
+  readonly kind?: ProbeResult['kind'];
+  readonly code?: ProbeCause['code'];
+}): boolean {
+  return kind === 'failed' && code !== 'not-found';
+}
+
 /** Has the function that answers a cluster try its registries. The list is empty if no function answers. */
 export async function probeRegistries(client: ClusterClient): Promise<readonly RegistryReport[]> {
   return parseRegistryReports((await client.dryRun(probeObject('installed', PROBE_REGISTRIES))).text);
@@ -172,19 +183,22 @@ type ExpectedReport = Pick<ProbeReport, 'routing' | 'revision' | 'digest'>;
 
 /**
  * Probes until the function serves this revision through this routing, with its facts. Returns `undefined` once it
- * does, and the last failure if the time of `patienceFor` runs out.
+ * does, and the last failure if the time of `patienceFor` runs out. If `isDown` confirms an outage, it ends at once.
  */
 export function awaitServing(
   fleet: Fleet,
   probe: () => Promise<ProbeResult>,
   wanted: ExpectedReport,
+  isDown?: () => Promise<boolean>,
 ): Promise<ProbeFailure | undefined> {
+  let isHopeless = false;
   const probeOnce = async (): Promise<ProbeFailure | undefined> => {
     const probed = await probe();
+    isHopeless = isOutage(probed) && (await isDown?.()) === true;
     return probed.kind === 'answered' ? failureOf(probed.report, wanted) : { ...probed, isAboutFacts: false };
   };
   return poll(fleet, probeOnce, {
-    patienceMs: patienceFor,
+    patienceMs: (failure) => (isHopeless ? 0 : patienceFor(failure)),
     async onWait(failure) {
       await fleet.requireLease();
       fleet.progress(`waiting: ${failure?.reason}`);

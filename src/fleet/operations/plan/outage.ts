@@ -4,7 +4,7 @@ import type { Cluster } from '#runtime/bundle';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { reviewPath } from '../objects/installed.ts';
-import { type ProbeResult, probeCluster, probeFunction } from '../observe/probe.ts';
+import { isOutage, type ProbeResult, probeCluster, probeFunction } from '../observe/probe.ts';
 import type { RenderInput } from '../render/input.ts';
 
 /** What a command knows of a cluster. Before the cluster is observed, that is only its request and its secrets. */
@@ -16,7 +16,7 @@ type OutageInput = Pick<RenderInput, 'request' | 'secrets'> & Partial<Pick<Rende
  */
 export async function isInOutage(fleet: Fleet, cluster: Cluster, input: OutageInput): Promise<boolean> {
   const probed = await probePresentWebhooks(fleet, cluster, input);
-  return probed?.kind === 'failed' && probed.code !== 'not-found';
+  return probed !== undefined && isOutage(probed);
 }
 
 /** Probes through the cluster, or without access from this machine. Only its sender can probe a Service. */

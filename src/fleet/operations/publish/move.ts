@@ -242,6 +242,9 @@ async function syncAfter(
   { content, restored }: MoveTarget,
   { clusters }: StoredClusters,
 ): Promise<string> {
+  // A rollback is a step of an emergency. Any other sync would end suspensions, and deliver changes of postern.yaml.
+  if (restored && declaresClusters(project)) return syncCommand(project, deliveryFor(project, clusters), '--refresh');
+
   const projectChannel =
     intent.channel === project.channel ? content : (await unlessLost(readChannel(store, project.channel)))?.channel;
   const isFromFile = !restored && (await bringsFile(store, intent, content.digest));

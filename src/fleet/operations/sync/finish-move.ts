@@ -13,12 +13,16 @@ import { declaredIn } from '../documents/connection.ts';
 import { isSyncedDirectly } from '../documents/last-delivery.ts';
 import { withLease } from '../documents/lease.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import { areFilesSuspended } from '../gitops/suspend.ts';
+import { isSuspended } from '../objects/suspend.ts';
+import type { Plan } from '../plan/plan.ts';
 import type { MovePlan } from '../publish/move.ts';
 import { without } from '../without.ts';
 import { clusterRequests } from './cluster-requests.ts';
+import { restoreNativeCopies } from './native-first.ts';
 import { unrenewedFactsProblem } from './new-refusals.ts';
 import { refuseOtherChanges, UNSYNCED } from './only-revision.ts';
-import { type ClusterResult, failureResult, syncClusters } from './sync-clusters.ts';
+import { type ClusterJob, type ClusterResult, failureResult, syncClusters } from './sync-clusters.ts';
 
 /** A cluster that a move should update. */
 export interface DirectCluster {
@@ -31,7 +35,15 @@ export interface FinishedMove {
   readonly results: readonly ClusterResult[];
   /** Why each other cluster was not even read, by its name. */
   readonly unread: ReadonlyMap<string, string>;
+  /** The clusters whose native copies a rollback has restored, whatever became of their webhooks. */
+  readonly withNativeCopies: readonly string[];
+  /** The clusters that were left alone because they are suspended. */
+  readonly suspended: readonly string[];
 }
+
+type Delivered = Omit<FinishedMove, 'unread'>;
+
+const NOTHING_DELIVERED: Delivered = { results: [], withNativeCopies: [], suspended: [] };
 
 /** How long a cluster that does not answer can delay the command. A login plugin takes a second or two of that. */
 const REACH_TIMEOUT_MS = 6_000;
@@ -48,6 +60,13 @@ export async function listDirectClusters(
     const settings = declaredIn(project, name);
     return settings && isDirect(name, cluster) ? [{ name, settings }] : [];
   });
+}
+
+/** Lists those of the clusters whose exported files are suspended. A file that cannot be read does not count. */
+export async function listSuspendedExports(fleet: Fleet, names: readonly string[]): Promise<readonly string[]> {
+  const ifSuspended = async (name: string): Promise<readonly string[]> =>
+    (await areFilesSuspended(fleet, name, await existingCluster(fleet.store, name))) ? [name] : [];
+  return (await pMap(names, (name) => ifSuspended(name).catch(() => []), IN_PARALLEL)).flat();
 }
 
 /** Updates the `clusters` that this machine reaches, or with `isDryRun` plans that. It rejects only for a bug. */
@@ -68,19 +87,22 @@ export async function finishMove(
   await pMap(clusters, noteObstacle, IN_PARALLEL);
 
   const reached = clusters.filter(({ name }) => !unread.has(name));
-  if (reached.length === 0) return { results: [], unread };
+  if (reached.length === 0) return { ...NOTHING_DELIVERED, unread };
 
   // The objects in the policies' tests only serve as examples in warnings, and a move reads no policy file.
   const withoutFiles = without(fleet, 'testedObjects');
   // Another command may have moved the channel since this one released the lease.
-  const deliverNewest = async (leased: Fleet): Promise<readonly ClusterResult[]> =>
-    deliver(leased, (await existingChannel(leased.store, intent.channel)).channel, reached, false);
+  const deliverNewest = async (leased: Fleet): Promise<Delivered> =>
+    deliver(leased, move, (await existingChannel(leased.store, intent.channel)).channel, reached, false);
   // A second rollback would go back by another revision, so the advice must not be to run it again.
   const delivering = isDryRun
-    ? deliver(withoutFiles, channel, reached, true)
+    ? deliver(withoutFiles, move, channel, reached, true)
     : withLease(withoutFiles, `delivery of the ${intent.kind}`, deliverNewest, `run ${move.sync}`);
-  const results = await delivering.catch((error: unknown) => reached.map(({ name }) => failureResult(name, error)));
-  return { results, unread };
+  const failAll = (error: unknown): Delivered => ({
+    ...NOTHING_DELIVERED,
+    results: reached.map(({ name }) => failureResult(name, error)),
+  });
+  return { ...(await delivering.catch(failAll)), unread };
 }
 
 /** Says why a cluster cannot be updated from here, as far as that shows without a plan. Rejects with `StoreError`. */
@@ -116,16 +138,29 @@ async function findObstacle(
 
 async function deliver(
   fleet: Fleet,
+  { nativeCopiesDue }: MovePlan,
   channel: Channel,
   clusters: readonly DirectCluster[],
   isDryRun: boolean,
-): Promise<readonly ClusterResult[]> {
+): Promise<Delivered> {
   const job = { delivery: { kind: 'apply' }, noPublish: true, keepsSuspensions: true, isDryRun } as const;
   const declarations = clusters.map(({ name, settings }) => [name, settings] as const);
   const requests = await clusterRequests(fleet, job, declarations);
 
-  return syncClusters(
-    fleet,
-    requests.map((request) => ({ request, channel, guard: (plan) => refuseOtherChanges(fleet, plan) })),
-  );
+  const suspended = new Set<string>();
+  const guard = (plan: Plan): Promise<void> => {
+    if (plan.observed.installed && isSuspended(plan.observed.installed)) suspended.add(plan.request.name);
+    return refuseOtherChanges(fleet, plan);
+  };
+  const jobs = requests.map((request) => ({ request, channel, guard }));
+
+  const isUrgent = ({ request }: ClusterJob): boolean =>
+    channel.restored !== undefined && !isDryRun && nativeCopiesDue.includes(request.name);
+  const restored = await restoreNativeCopies(fleet, jobs.filter(isUrgent));
+
+  const results = (await syncClusters(fleet, jobs)).map((result) => ({
+    ...result,
+    actions: [...new Set([...(restored.get(result.name) ?? []), ...result.actions])],
+  }));
+  return { results, withNativeCopies: [...restored.keys()], suspended: [...suspended] };
 }

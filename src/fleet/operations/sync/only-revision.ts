@@ -24,7 +24,7 @@ export async function refuseOtherChanges(fleet: Fleet, plan: Plan): Promise<void
   if (isSuspended(observed.installed)) throw new InputError('it is suspended, and a sync would end that');
 
   // This comes before the edits, because a new address would look like one.
-  const unsynced = findUnsyncedChange(plan, before);
+  const unsynced = findUnsyncedChange(plan, before) ?? (plan.connection.isRotating ? 'its token' : undefined);
   if (unsynced !== undefined) throw new InputError(`${UNSYNCED} (${unsynced})`);
 
   const edit = await findHandEdit(fleet, request.name, before, observed.installed);
@@ -46,7 +46,7 @@ export async function findHandEdit(
 }
 
 /** Names the first change of a plan that comes from postern.yaml. */
-function findUnsyncedChange(plan: Plan, before: Cluster): string | undefined {
+export function findUnsyncedChange(plan: Plan, before: Cluster): string | undefined {
   const { request, connection, document, changes, present } = plan;
 
   // A line without `pending` follows from the revision, as labels and the rights for look-ups do. The version of
@@ -61,7 +61,7 @@ function findUnsyncedChange(plan: Plan, before: Cluster): string | undefined {
   const isSameCluster = (stored.record.uid ?? connection.record.uid) === connection.record.uid;
   if (formatSettings(stored) !== formatSettings(connection) || before.celCosts !== document.celCosts || !isSameCluster)
     return 'its settings';
-  if (connection.isRotating || before.tokens.join() !== document.tokens.join()) return 'its token';
+  if (before.tokens.join() !== document.tokens.join()) return 'its token';
 
   // A revision can bring a sender, but changes no running one.
   const changesPod = changes.rights.apply.some(

@@ -9,6 +9,8 @@ import { deliveryTo, type SyncDelivery, wayOf } from '#fleet/project';
 import { type Channel, type Cluster, isOlder, type Pin, pinFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { fetchBundle } from '../bundles/bundles.ts';
+import { chooseDelivery } from '../deliver/choose.ts';
+import { planCluster } from '../deliver/converge.ts';
 import { existingChannel } from '../documents/channels.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { contextOf, declaredIn } from '../documents/connection.ts';
@@ -20,8 +22,10 @@ import type { Installed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
 import { targetOf } from '../target/target.ts';
+import { without } from '../without.ts';
+import { clusterRequests } from './cluster-requests.ts';
 import { unrenewedFactsProblem } from './new-refusals.ts';
-import { findHandEdit } from './only-revision.ts';
+import { findHandEdit, findUnsyncedChange, UNSYNCED } from './only-revision.ts';
 import type { SyncRequest } from './plan-channels.ts';
 
 export interface RefreshRequest extends SyncRequest {
@@ -32,7 +36,7 @@ export interface RefreshRequest extends SyncRequest {
 /**
  * Builds the request for a sync that publishes nothing. It selects the clusters whose webhooks or native copies have an
  * expired exception or lack a promotion or a rollback, and those whose files wait for another sync. It never selects a
- * suspended one, which a sync would resume.
+ * suspended one, which a sync would resume, and finishes no move in a cluster whose settings are not synced.
  *
  * Building it needs no signing key, and takes the policies from the store. Throws `InputError` if nothing is published.
  */
@@ -84,10 +88,37 @@ async function isDue(
   }
 
   const served = { ...pin, routing };
-  if (await hasExpiredException(fleet, name, cluster, served)) return true;
-  if (!(await lacksMove(fleet, name, cluster, channel, served))) return false;
-  // The move has left an edit alone, because it may be a step of an emergency.
-  return !appliesAtOnce || (await findHandEdit(fleet, name, cluster, webhooks)) === undefined;
+  const hasExpired = await hasExpiredException(fleet, name, cluster, served);
+  if (!(await lacksMove(fleet, name, cluster, channel, served))) return hasExpired;
+
+  // What has kept the move away from a cluster keeps this sync away too. It comes first, since a new address would
+  // look like an edit.
+  const unsynced = await readUnsyncedChange(fleet, name, delivery, channel);
+  if (unsynced !== undefined) {
+    fleet.notify(`${name} is not refreshed: ${UNSYNCED} (${unsynced})`);
+    return false;
+  }
+  // An edit may be a step of an emergency.
+  return hasExpired || !appliesAtOnce || (await findHandEdit(fleet, name, cluster, webhooks)) === undefined;
+}
+
+/** Plans a cluster, and names the first change that comes from postern.yaml. If no plan can be made, the sync says why. */
+async function readUnsyncedChange(
+  fleet: Fleet,
+  name: string,
+  delivery: SyncDelivery,
+  channel: Channel,
+): Promise<string | undefined> {
+  const settings = declaredIn(fleet.project, name) ?? {};
+  const [request] = await clusterRequests(fleet, { delivery, noPublish: true, isDryRun: true }, [[name, settings]]);
+  try {
+    const plan =
+      request && (await planCluster(without(fleet, 'testedObjects'), chooseDelivery(delivery), request, channel));
+    return plan?.before && findUnsyncedChange(plan, plan.before);
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    return undefined;
+  }
 }
 
 /** Says why `promote` has left a cluster alone, if its revision would close it on facts that nobody renews. */

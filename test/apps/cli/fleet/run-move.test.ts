@@ -218,6 +218,82 @@ describe('a rollback', () => {
     expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('admitted');
   });
 
+  it('in an outage, deletes the native copies of all clusters before any probe, and waits for none', async () => {
+    const names = Array.from({ length: 10 }, (_, index) => `c${index}`);
+    const world = await createWorld(Object.fromEntries(names.map((name) => [name, {}])));
+    await world.sync([MAPS]);
+    await world.sync([MAPS, COPIED]);
+    world.app = undefined;
+    const copiesAtProbes = [];
+    const cluster = (context) => {
+      const { client } = world.cluster(context);
+      const dryRun = (probe) => {
+        copiesAtProbes.push(names.filter((name) => world.cluster(name).objects.has(BINDING)).length);
+        return client.dryRun(probe);
+      };
+      return { ...client, dryRun };
+    };
+    const started = world.now();
+
+    const { out } = await run(world, ROLLBACK, { changes: { cluster } });
+
+    expect(new Set(copiesAtProbes)).toEqual(new Set([0]));
+    expect(copiesAtProbes.length).toBeGreaterThanOrEqual(names.length);
+    expect(world.now() - started).toBeLessThan(5_000);
+    expect(out).toMatch(/updated, not verified: .*connection refused/);
+    expect(out).not.toMatch(/failed:|not updated|stay as they are|enforcing/);
+  });
+
+  it('repeats a failing probe while this machine finds the function up', async () => {
+    const world = await afterBadChange();
+    world.cluster('prod').isCutOff = true;
+    const started = world.now();
+
+    await run(world, ROLLBACK);
+    expect(world.now() - started).toBeGreaterThan(25_000);
+  });
+
+  it('does not call a cluster that needs nothing `not updated` in an outage', async () => {
+    const world = await createWorld({ prod: { prefilter: false } });
+    await world.sync([MAPS]);
+    await world.sync([policy('maps', 'false')], { allowFailing: true });
+    world.app = undefined;
+
+    expect((await run(world, ROLLBACK)).out).toMatch(/prod {2}needs no change, not verified/);
+  });
+
+  it('does not say that native policies stay if only the webhooks are refused', async () => {
+    const world = await afterBadChange();
+    world.beforeWrite = (what) => {
+      if (what.includes('WebhookConfiguration')) throw new ClusterError('forbidden', 'forbidden');
+    };
+
+    const { out } = await run(world, ROLLBACK);
+    expect(out).toMatch(new RegExp(`prod {2}partly updated: .*delete ${BINDING}`, 's'));
+    expect(out).not.toContain('stay as they are');
+  });
+
+  it('prints no step for a suspended cluster, and does not say that it follows the old rules', async () => {
+    const world = await afterBadChange();
+    await suspendCluster(world.cluster('prod').client, 'prod', world.sleep);
+
+    const { out, touched } = await run(world, ROLLBACK);
+    expect([out, touched]).toEqual([expect.stringMatching(/stays suspended.*:\n {2}prod\n$/), []]);
+    expect(out).not.toMatch(/postern sync|still follows|stay as they are/);
+  });
+
+  it('prints a step that delivers no unsynced change of postern.yaml', async () => {
+    const world = await afterBadChange();
+    world.project.clusters.prod.failClosed = false;
+    expect((await run(world, ROLLBACK)).out).toContain('until `postern sync --refresh`');
+
+    const notes = [];
+    const selected = async () => (await refreshRequest(world.fleet({ notify: (text) => notes.push(text) }))).only;
+    expect([await selected(), notes]).toEqual([[], [expect.stringContaining('not synced (fail: closed to open)')]]);
+    delete world.project.clusters.prod.failClosed;
+    expect(await selected()).toEqual(['prod']);
+  });
+
   it('says nothing of a cluster that is out of reach and needs nothing', async () => {
     const world = await createWorld({ prod: { prefilter: false } });
     await world.sync([MAPS]);
@@ -255,7 +331,7 @@ it('a rollback whose delivery is overtaken advises a sync, and not a second roll
 
   const { out } = await run(world, ROLLBACK, { changes: { cluster: () => ({ ...client, get: overtaking }) } });
 
-  expect(out).toMatch(/took over; see `postern status`, then run `postern sync --no-publish`/);
+  expect(out).toMatch(/took over; see `postern status`, then run `postern sync --refresh`/);
 });
 
 describe('`sync --refresh`, the second step of the workflow,', () => {
@@ -275,9 +351,13 @@ describe('`sync --refresh`, the second step of the workflow,', () => {
     ]);
 
     await run(world, { ...ROLLBACK, to: 2 });
-    expect(await selected(ci(), out)).toEqual(['prod']);
+    expect(await selected(ci({ signer: undefined }), out)).toEqual(['prod']);
+    world.project.clusters.prod.timeoutSeconds = 7;
+    expect(await selected(ci(), out)).toEqual([]);
+    delete world.project.clusters.prod.timeoutSeconds;
     await suspendExports(['prod'], out);
     expect(await selected(ci(), out)).toEqual([]);
+    expect((await run(world, { ...ROLLBACK, to: 2 })).out).not.toContain('postern sync');
   });
 
   it('finishes a rollback whose policy has left a closed webhook without a prefilter', async () => {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { writeConnectionFiles } from '#apps/cli/connect/write-files.ts';
 import { runMove } from '#apps/cli/fleet/run-move.ts';
-import { fleetStatus, makeMove, readHistory, rotateToken } from '#fleet/operations';
+import { fleetStatus, makeMove, readHistory, refreshRequest, rotateToken, syncFleet } from '#fleet/operations';
 import { moveChannel, readChannel } from '#runtime/bundle';
 import { createWorld } from '../../../fleet/operations/world.ts';
 import { testIo } from '../../../support/fake-io.ts';
@@ -186,7 +186,7 @@ describe('a rollback', () => {
     expect(newest).toMatchObject({ commit: `commit-${restored}`, author: `author-${steps.length - 1}` });
   });
 
-  it('that leaves a cluster pending says so first, and `status` advises the same command', async () => {
+  it('that leaves a cluster pending says so first, and its step ends that', async () => {
     const world = await createWorld({ prod: {} });
     await world.sync([policy('pods', NOT_BAD, { resources: ['pods'] })]);
     await world.sync(POLICIES, { forgets: true });
@@ -203,9 +203,12 @@ describe('a rollback', () => {
     );
     world.tick();
 
-    const fix = 'run `postern sync --no-publish`';
-    expect(io.output()).toMatch(new RegExp(`^the rollback is pending in prod.*${fix}\n`));
-    expect((await fleetStatus(world.fleet(), true)).clusters[0].reason).toContain(fix);
+    const status = async () => (await fleetStatus(world.fleet(), true)).clusters[0];
+    expect(io.output()).toMatch(/^the rollback is pending in prod.*run `postern sync --refresh`\n/);
+    expect(await status()).toMatchObject({ state: 'pending', reason: expect.stringContaining('--no-publish') });
+
+    await syncFleet(world.fleet(), await refreshRequest(world.fleet(), undefined));
+    expect(await status()).toMatchObject({ state: 'enforcing' });
   });
 });
 

@@ -161,14 +161,15 @@ describe('a bundle that was published as a file', () => {
         await publish(atCommit('a'), [MAPS]);
         return move(atCommit('a'), { kind: 'rollback' });
       },
+      flag: '--refresh',
     },
-  ])('has no commit after $step, and the advised sync keeps it', async ({ run }) => {
+  ])('has no commit after $step, and the advised sync keeps it', async ({ run, flag = '--no-publish' }) => {
     await publish(atCommit('a'), [MAPS]);
 
     const { channel, sync } = await run();
 
     expect(channel).not.toHaveProperty('commit');
-    expect(sync).toBe('`postern sync --no-publish`');
+    expect(sync).toBe(`\`postern sync ${flag}\``);
   });
 
   it.each([

@@ -252,7 +252,7 @@ describe('the next revision', () => {
       run: () => world.publish([SECRETS], { candidate: { shadow: true } }),
       sync: '`postern sync --no-publish`',
     },
-    { move: 'a rollback', run: () => world.move({ kind: 'rollback', to: 1 }), sync: '`postern sync --no-publish`' },
+    { move: 'a rollback', run: () => world.move({ kind: 'rollback', to: 1 }), sync: '`postern sync --refresh`' },
     {
       move: 'a publish to another channel',
       run: () => world.publish([SECRETS], { channel: 'lab' }),
