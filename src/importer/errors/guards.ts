@@ -9,7 +9,7 @@ import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { type JsonObject, objectsAt, once, stringsAt } from '#engine/values';
 import { attempt, refuse } from '../input.ts';
 import { printCel } from '../ir/print.ts';
-import { commonType, DYN, type Type } from '../ir/types.ts';
+import { commonType, DYN, type IrExpr, type Type } from '../ir/types.ts';
 import { isAuthored, type PolicyDraft, withoutEmptyFields } from '../native.ts';
 import { parsedCel } from '../patches/operations.ts';
 import { REQUEST } from '../request.ts';
@@ -89,31 +89,46 @@ export function knownNamesOf({
     objectsAt(withoutEmptyFields(spec), 'matchConstraints', 'resourceRules'),
     mutations !== undefined,
   );
-  const ofRoots: Names = (name) => ({ tests: [], type: roots.get(name) ?? DYN });
-  // Autogen's variables for the Pod fail only if their object is null.
-  const nullTests = (cel: string): readonly string[] =>
-    cel.split(/\W/).flatMap((word) => (roots.get(word)?.isNullable ? `${word} != null` : []));
+  const known = new Map<string, () => ReturnType<Names>>();
+  for (const { name, expression } of variables) {
+    // A variable sees only those before it. It is read when something first asks for it.
+    const earlier = namesAmong(new Map(known), roots);
+    known.set(
+      `variables.${name}`,
+      once(() => readVariable(expression, earlier, roots)),
+    );
+  }
+  return namesAmong(known, roots);
+}
 
-  return variables.reduce((earlier: Names, { name, expression }): Names => {
-    const read = once(() => {
-      if (!isAuthored(expression)) return { tests: nullTests(printCel(expression)), type: expression.type };
-      const scope = scopeFor(printCel(expression), earlier);
-      return readPresence(scope.parsed.expr, scope);
-    });
-    return (wanted) => (wanted === `variables.${name}` ? read() : earlier(wanted));
-  }, ofRoots);
+function namesAmong(variables: ReadonlyMap<string, () => ReturnType<Names>>, roots: ReadonlyMap<string, Type>): Names {
+  return (name) => variables.get(name)?.() ?? { tests: [], type: roots.get(name) ?? DYN };
+}
+
+function readVariable(expression: IrExpr, earlier: Names, roots: ReadonlyMap<string, Type>): ReturnType<Names> {
+  const scope = scopeFor(printCel(expression), earlier);
+  if (isAuthored(expression)) return readPresence(scope.parsed.expr, scope);
+
+  // Autogen's variables for the Pod fail only if their object is null.
+  const nullable = identifiersIn(scope.parsed.expr).filter((name) => roots.get(name)?.isNullable);
+  return { tests: nullable.map((name) => `${name} != null`), type: expression.type };
+}
+
+function identifiersIn(expr: Expr): readonly string[] {
+  return expr.kind === 'ident' ? [expr.name] : children(expr).flatMap(identifiersIn);
 }
 
 function rootTypes(rules: readonly JsonObject[], isMutating: boolean): ReadonlyMap<string, Type> {
   // A wildcard, a custom resource and most subresources are `undefined` here.
-  const resources = rules.flatMap((rule) =>
-    stringsAt(rule, 'resources').map((name) =>
+  const resources = rules.flatMap((rule) => {
+    const [onlyGroup = '', ...otherGroups] = stringsAt(rule, 'apiGroups');
+    return stringsAt(rule, 'resources').map((name) =>
       BUILTIN_RESOURCES.find(
         ({ group, resource }) =>
-          resource === name.replace('/ephemeralcontainers', '') && String(stringsAt(rule, 'apiGroups')) === group,
+          resource === name.replace('/ephemeralcontainers', '') && group === onlyGroup && otherGroups.length === 0,
       ),
-    ),
-  );
+    );
+  });
   const isNamespaced = resources.every((resource) => resource?.namespaced);
   // The API server generates names between mutation and validation.
   const certain = [...(isMutating ? [] : ['name']), ...(isNamespaced ? ['namespace'] : [])];

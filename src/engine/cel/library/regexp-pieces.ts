@@ -10,12 +10,28 @@ export interface PatternPiece {
   readonly inClass: boolean;
 }
 
-const ESCAPE = String.raw`\\[pP](?:\{[^}]{0,99}\}|[^{])|\\x\{[^}]{0,9}\}|\\?[^]`;
-const OUTSIDE = new RegExp(
-  String.raw`\\Q[^]*?(?=\\E|$)|\[\^?\]?|\(\?P?<[0-9A-Za-z_]+>|\{\d{1,4}(?:,\d{0,4})?\}|${ESCAPE}`,
-  'y',
-);
-const INSIDE = new RegExp(String.raw`\[:\^?[a-z]*:\]|${ESCAPE}`, 'y');
+// The bounds are beyond any valid piece. They keep a brace without an end from being searched for through the whole pattern.
+
+/** `\pL` or `\p{Greek}`. */
+const UNICODE_CLASS = String.raw`\\[pP](?:\{[^}]{0,99}\}|[^{])`;
+/** `\x{10FFFF}`. */
+const HEX_ESCAPE = String.raw`\\x\{[^}]{0,9}\}`;
+/** `a` or `\n`. It matches anywhere, so it comes last. */
+const ANY_CHARACTER = String.raw`\\?[^]`;
+/** `\Qa.b`, up to its `\E` or to the end. */
+const QUOTED_TEXT = String.raw`\\Q[^]*?(?=\\E|$)`;
+/** `[` or `[^`, and a `]` just after that, which does not end the class. */
+const CLASS_START = String.raw`\[\^?\]?`;
+/** `(?P<name>` or `(?<name>`. */
+const NAMED_GROUP_START = String.raw`\(\?P?<[0-9A-Za-z_]+>`;
+/** `{2}`, `{2,}` or `{2,5}`. */
+const REPETITION = String.raw`\{\d{1,4}(?:,\d{0,4})?\}`;
+/** `[:alpha:]` or `[:^alpha:]`. */
+const ASCII_CLASS = String.raw`\[:\^?[a-z]*:\]`;
+
+const ANYWHERE = [UNICODE_CLASS, HEX_ESCAPE, ANY_CHARACTER];
+const OUTSIDE = new RegExp([QUOTED_TEXT, CLASS_START, NAMED_GROUP_START, REPETITION, ...ANYWHERE].join('|'), 'y');
+const INSIDE = new RegExp([ASCII_CLASS, ...ANYWHERE].join('|'), 'y');
 
 export function* patternPieces(pattern: string): Generator<PatternPiece> {
   let inClass = false;

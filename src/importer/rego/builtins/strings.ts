@@ -48,7 +48,10 @@ function partTest(name: string): Builtin {
 
 /**
  * Translates `substring(text, start, length)`. Rego cuts a start or a length that is too large, where CEL fails, so
- * both get a guard. A negative length means up to the end, and a negative start is undefined.
+ * both get a guard. A negative length means up to the end, and a negative start is undefined. The CEL is this,
+ * without the tests whose result is known at import time:
+ *
+ *     start < size ? (length >= 0 && end < size ? text.substring(start, end) : text.substring(start)) : ''
  */
 function substring(text: IrExpr, start: IrExpr, length: IrExpr): Flow<RegoValue> {
   const size = lengthOf(text);
@@ -58,17 +61,20 @@ function substring(text: IrExpr, start: IrExpr, length: IrExpr): Flow<RegoValue>
     return typeof distance === 'number' && distance > 0 ? distance : undefined;
   };
 
-  const end = start.value === 0 ? length : offset(start, '+', length);
-  const toEnd = start.value === 0 ? text : stringMethod(text, 'substring', STRING, start);
+  const isInside = (index: IrExpr): IrExpr => (fromEnd(index) ? TRUE : buildComparison(index, '<', size));
   const isNotNegative = (index: IrExpr): IrExpr => {
     const distance = fromEnd(index);
     return distance === undefined ? buildComparison(index, '>=', 0) : buildComparison(size, '>', distance - 1);
   };
 
-  const isCut = and(isNotNegative(length), fromEnd(end) ? TRUE : buildComparison(end, '<', size));
+  // A start of 0 needs no guard, not even in an empty text.
+  const isFromStart = start.value === 0;
+  const end = isFromStart ? length : offset(start, '+', length);
+  const toEnd = isFromStart ? text : stringMethod(text, 'substring', STRING, start);
+
+  const isCut = and(isNotNegative(length), isInside(end));
   const part = choose(isCut, stringMethod(text, 'substring', STRING, start, end), toEnd);
-  const result =
-    start.value === 0 || fromEnd(start) ? part : choose(buildComparison(start, '<', size), part, literal(''));
+  const result = choose(isFromStart ? TRUE : isInside(start), part, literal(''));
   return when(isNotNegative(start), single(computed(result)));
 }
 

@@ -12,22 +12,37 @@ type Join = (a: Binder<IrExpr>, b: Binder<IrExpr>) => Flow<IrExpr> | undefined;
 
 /** Joins each branch with the first earlier one that fits. Both must begin with the same test, or with none. */
 function joinedBy(join: Join, branches: readonly Flow<IrExpr>[]): readonly Flow<IrExpr>[] {
-  const pair = (a: Flow<IrExpr>, b: Flow<IrExpr>): Flow<IrExpr> | undefined => {
-    if (a.kind !== 'when' || b.kind !== 'when')
-      return 'item' in a && 'item' in b && a.kind === b.kind ? join(a, b) : undefined;
-    const child = same(a.test, b.test) ? pair(a.child, b.child) : undefined;
-    return child && when(a.test, child);
-  };
-
   const result: Flow<IrExpr>[] = [];
   for (const branch of branches) {
-    const joined = result.map((earlier) => pair(earlier, branch));
-    const position = joined.findIndex(Boolean);
-    if (position < 0) result.push(branch);
-    else result[position] = joined[position] ?? branch;
+    const { position, flow } = findJoin(join, result, branch) ?? { position: result.length, flow: branch };
+    result[position] = flow;
   }
-
   return result;
+}
+
+/** Finds the first of the `earlier` branches that `branch` can join, and returns its position and the joined flow. */
+function findJoin(
+  join: Join,
+  earlier: readonly Flow<IrExpr>[],
+  branch: Flow<IrExpr>,
+): { readonly position: number; readonly flow: Flow<IrExpr> } | undefined {
+  for (const [position, candidate] of earlier.entries()) {
+    const flow = joinPair(join, candidate, branch);
+    if (flow) return { position, flow };
+  }
+  return undefined;
+}
+
+function joinPair(join: Join, a: Flow<IrExpr>, b: Flow<IrExpr>): Flow<IrExpr> | undefined {
+  if (a.kind === 'when' && b.kind === 'when') {
+    const child = same(a.test, b.test) ? joinPair(join, a.child, b.child) : undefined;
+    return child && when(a.test, child);
+  }
+  return isBinder(a) && isBinder(b) && a.kind === b.kind ? join(a, b) : undefined;
+}
+
+function isBinder(flow: Flow<IrExpr>): flow is Binder<IrExpr> {
+  return flow.kind === 'each' || flow.kind === 'let';
 }
 
 /**

@@ -13,55 +13,54 @@ export const MAX_STEP_OUTPUT = STEP_BYTES * 1032;
  * to check that it is intact and within that size. Rejects with `BundleError`.
  */
 export async function gunzipStart(bytes: Uint8Array<ArrayBuffer>, length: number, maxBytes?: number): Promise<string> {
-  const { readable, writable } = new DecompressionStream('gzip');
-  const reader = readable.getReader();
-  const writer = writable.getWriter();
   const decoder = new TextDecoder();
   let text = '';
-  /** The bytes that were unpacked so far. */
   let size = 0;
-  let hasStopped = false;
 
-  /** Resolves after a turn of the event loop in which the loop below has read nothing more. */
-  const readerIsIdle = async (): Promise<void> => {
-    let before: number;
-    do {
-      before = size;
-      await new Promise((resolve) => setTimeout(resolve));
-    } while (size !== before);
+  for await (const chunk of unpackInSteps(bytes)) {
+    size += chunk.byteLength;
+    if (maxBytes !== undefined && size > maxBytes)
+      throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`);
+
+    if (text.length < length) text += decoder.decode(chunk, { stream: true });
+    if (maxBytes === undefined && text.length >= length) break;
+  }
+  return text.slice(0, length);
+}
+
+/**
+ * Yields the unpacked bytes. It writes the next step only after a turn of the event loop without output, so on Workers
+ * the stream never holds more than one step's. That also gives reviews their turns. fflate's inflater would need no
+ * such wait, but does not verify the checksum.
+ */
+async function* unpackInSteps(bytes: Uint8Array<ArrayBuffer>): AsyncGenerator<Uint8Array> {
+  const { readable, writable } = new DecompressionStream('gzip');
+  const [reader, writer] = [readable.getReader(), writable.getWriter()];
+  let rest = bytes;
+  // The reader gets each error of the writer too.
+  const writeStep = (): void => {
+    writer.write(rest.subarray(0, STEP_BYTES)).catch(() => undefined);
+    rest = rest.subarray(STEP_BYTES);
+    if (rest.length === 0) writer.close().catch(() => undefined);
   };
 
-  /**
-   * Writes the input in steps. Each waits until the reader has taken the output of the one before, or has stopped. That
-   * also gives reviews their turns.
-   */
-  const feed = async (): Promise<void> => {
-    for (let start = 0; start < bytes.byteLength; start += STEP_BYTES) {
-      if (start > 0) await readerIsIdle();
-      if (hasStopped) return;
-      await writer.write(bytes.subarray(start, start + STEP_BYTES));
-    }
-    await writer.close();
-  };
-
-  // Feed without waiting. An error can be ignored here, because the reader gets the same one.
-  feed().catch(() => undefined);
-
+  writeStep();
   try {
-    while (maxBytes !== undefined || text.length < length) {
-      const { done, value } = await reader.read().catch((cause: unknown) => {
-        throw new BundleError('corrupt', 'the bytes are not whole gzip data', cause);
-      });
-      if (done) break;
+    for (;;) {
+      const reading = reader.read();
+      while (rest.length > 0 && !(await endsInThisTurn(reading))) writeStep();
 
-      size += value.byteLength;
-      if (maxBytes !== undefined && size > maxBytes)
-        throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`);
-      if (text.length < length) text += decoder.decode(value, { stream: true });
+      const { done, value } = await reading;
+      if (done) return;
+      yield value;
     }
-    return text.slice(0, length);
+  } catch (cause) {
+    throw new BundleError('corrupt', 'the bytes are not whole gzip data', cause);
   } finally {
-    hasStopped = true;
     reader.cancel().catch(() => undefined);
   }
+}
+
+function endsInThisTurn(promise: Promise<unknown>): Promise<boolean> {
+  return Promise.race([promise.then(() => true), new Promise<boolean>((resolve) => setTimeout(resolve, 0, false))]);
 }
