@@ -3,7 +3,6 @@
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startTlsServer } from '../runtime/faults.ts';
 import { attestorOf, podOf } from '../support/images/documents.ts';
@@ -23,8 +22,8 @@ const [a, b, ci] = [
 const glob = `${registry.host}/shop/*`;
 const images = {
   unsigned: push(registry),
-  a: await sign(push(registry), a),
-  both: await sign(await sign(push(registry), a), b),
+  signedByA: await sign(push(registry), a),
+  signedByBoth: await sign(await sign(push(registry), a), b),
   keyless: await sign(push(registry), ci),
   attested: await sign(push(registry), a, 'bundle', { type: PROVENANCE }),
 };
@@ -46,11 +45,11 @@ it('check calls registries only with --verify-images', async () => {
     JSON.stringify(attestorOf({ images: [glob], key: a.pem, transparencyLog: false })),
   );
   expect(await run(['test', folder])).toEqual(saying(0, '0 failed'));
-  const offline = await check(folder, images.a);
+  const offline = await check(folder, images.signedByA);
   expect(offline).toEqual(saying(3, 'image-signatures: binding image-signatures is skipped'));
   expect(offline.text).toContain('latest-tag');
   expect(registry.requests).toEqual([]);
-  expect(await check(folder, images.a, '--verify-images')).toMatchObject({ code: 0 });
+  expect(await check(folder, images.signedByA, '--verify-images')).toMatchObject({ code: 0 });
   expect(await check(folder, images.unsigned, '--verify-images', '--explain')).toEqual(
     saying(1, 'it has no signature'),
   );
@@ -105,13 +104,17 @@ describe('with onUnavailable: Allow, check', () => {
     const server = await startTlsServer(registry.handle);
     onTestFinished(server.close);
     const [folder, pod, authority] = [await folderFor(server.host), join(home, 'pod.json'), join(home, 'ca.pem')];
-    await writeFile(pod, JSON.stringify(podOf([images.a.pinned.replace(registry.host, server.host)])));
+    await writeFile(pod, JSON.stringify(podOf([images.signedByA.pinned.replace(registry.host, server.host)])));
     await writeFile(authority, server.certificate);
     const args = ['check', pod, '-f', folder, '--verify-images'];
     expect(await run(args)).toEqual(saying(1, 'DEPTH_ZERO_SELF_SIGNED_CERT'));
     const env = { ...process.env, NODE_EXTRA_CA_CERTS: authority };
-    const { stdout } = await promisify(execFile)(NODE, ['dist/postern.mjs', ...args], { env });
-    expect(stdout).not.toContain('verified');
+    const trusting = await new Promise((resolve) => {
+      execFile(NODE, ['dist/postern.mjs', ...args], { env }, (error, text) =>
+        resolve({ code: error?.code ?? 0, text }),
+      );
+    });
+    expect(trusting).toEqual(saying(0, '1 allowed'));
   });
 });
 
@@ -150,25 +153,33 @@ describe('import', () => {
   });
 
   it.each([
-    ['a key', rule(keys(a.pem)), 'a both'],
-    ['all keys', rule(keys(a.pem + b.pem)), 'both'],
-    ['one of the keys', rule(keys(b.pem + a.pem, 1)), 'a both'],
-    ['an identity', rule(entry({ keyless: { issuer: GITHUB, subject: 'https://git.test/shop/*' } })), 'keyless'],
-    ['an attestation', rule({ attestations: [{ type: PROVENANCE, ...keys(a.pem) }] }), 'attested'],
-    ['tags that stay', rule({ ...keys(a.pem), mutateDigest: false }), ''],
-    ['tags that may stay', rule({ ...keys(a.pem), mutateDigest: false, verifyDigest: false }), 'a both'],
-    ['CEL with a key', imagePolicy(byKey), 'a both'],
+    ['a key', rule(keys(a.pem)), { admits: ['signedByA', 'signedByBoth'] }],
+    ['all keys', rule(keys(a.pem + b.pem)), { admits: ['signedByBoth'] }],
+    ['one of the keys', rule(keys(b.pem + a.pem, 1)), { admits: ['signedByA', 'signedByBoth'] }],
     [
-      'CEL with an identity',
+      'an identity',
+      rule(entry({ keyless: { issuer: GITHUB, subject: 'https://git.test/shop/*' } })),
+      { admits: ['keyless'] },
+    ],
+    ['an attestation', rule({ attestations: [{ type: PROVENANCE, ...keys(a.pem) }] }), { admits: ['attested'] }],
+    ['tags that stay', rule({ ...keys(a.pem), mutateDigest: false }), { admits: [] }],
+    [
+      'tags that may stay',
+      rule({ ...keys(a.pem), mutateDigest: false, verifyDigest: false }),
+      { admits: ['signedByA', 'signedByBoth'] },
+    ],
+    ['a key in CEL', imagePolicy(byKey), { admits: ['signedByA', 'signedByBoth'] }],
+    [
+      'an identity in CEL',
       imagePolicy({ cosign: { keyless: { identities: [{ issuer: GITHUB, subjectRegExp: '^https://git' }] } } }),
-      'keyless',
+      { admits: ['keyless'] },
     ],
     [
-      'CEL with an attestation',
+      'an attestation in CEL',
       imagePolicy(byKey, 'verifyAttestationSignatures(image, attestations.slsa, [attestors.ours])'),
-      'attested',
+      { admits: ['attested'] },
     ],
-  ])('%s', async (name, document, admitted) => {
+  ])('a rule with %s admits only its images', async (name, document, { admits }) => {
     const folder = join(home, name);
     const imported = await run(['import', '-', '--out', folder], document);
     expect(imported).toEqual(saying(0, '0 left'));
@@ -176,7 +187,7 @@ describe('import', () => {
     await run(['add', '--trusted-root', '-', '--to', folder], sigstore.root);
     for (const [which, image] of Object.entries(images)) {
       const { code, text } = await check(folder, image, '--verify-images');
-      expect(code, `${which}: ${text}`).toBe(admitted.split(' ').includes(which) ? 0 : 1);
+      expect(code, `${which}: ${text}`).toBe(admits.includes(which) ? 0 : 1);
     }
   });
 
@@ -238,7 +249,7 @@ describe('import', () => {
   it('a Pod that is applied again keeps its digest', async () => {
     const folder = join(home, 'again');
     await run(['import', '-', '--out', folder], rule(keys(a.pem)));
-    const { tagged, pinned } = images.a;
+    const { tagged, pinned } = images.signedByA;
     const test = {
       name: 'the registry is down',
       images: [{ image: tagged, unavailable: true }],

@@ -117,18 +117,19 @@ it("a draft covers only today's capabilities, host paths, host ports and sysctls
   ]);
   const judge = judgeOf(compile([shipped, drafts]));
   expect(judge.diagnostics).toEqual([]);
-  const changes = [
-    {},
-    { add: ['NET_ADMIN', 'SYS_ADMIN'] },
-    { path: '/' },
-    { hostPort: 22 },
-    { sysctl: 'kernel.msgmax' },
+  const rows = [
+    { change: {}, denied: false, refusedInOutage: false },
+    { change: { add: ['NET_ADMIN', 'SYS_ADMIN'] }, denied: true, refusedInOutage: true },
+    { change: { path: '/' }, denied: true, refusedInOutage: true },
+    { change: { hostPort: 22 }, denied: true, refusedInOutage: true },
+    { change: { sysctl: 'kernel.msgmax' }, denied: true, refusedInOutage: true },
   ];
-  const verdicts = changes.map((change) => {
+  const verdicts = rows.map(({ change }) => {
     const request = buildRequest(podOf(agent(change)), clusterKindsFor({}));
-    return [judge.decided(request).isDenied, judge.sent(request, 'validate').calls.includes('fail')];
+    const refusedInOutage = judge.sent(request, 'validate').calls.includes('fail');
+    return { change, denied: judge.decided(request).isDenied, refusedInOutage };
   });
-  expect(verdicts).toEqual(changes.map((_, index) => [index > 0, index > 0]));
+  expect(verdicts).toEqual(rows);
 });
 
 it('a match condition that reads containers does not mislead the search for them', async () => {

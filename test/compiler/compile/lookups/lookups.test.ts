@@ -10,20 +10,40 @@ const said = (documents) =>
   compilationOf(documents).diagnostics.map(({ severity, message, help }) => `${severity}: ${message}; ${help}`);
 
 it.each([
-  [`size(${LIST}) > 0`, /^warning: .* without `.items`/],
-  [`${LIST}.exists(one, has(one.spec))`, /without `.items`/],
-  [`${LIST} != []`, /without `.items`/],
-  [`has(${LIST}.item)`, /without `.items`/],
-  [`size(${by("'spec.rules[*].host'")}) == 0`, /ListBy\(…\)` is used without `.items`/],
-  [`${LIST}.items.all(one, !has(one.spec.rule))`, /^warning: .*Ingress has no field `spec.rule`; did you mean `rules`/],
-  [`${LIST}.items.all(one, one.spec.rules.all(r, r.?hots.orValue('') == ''))`, /no field `spec.rules\[\*\].hots`/],
-  ["!has(resource.Get('v1', 'pods', 'a', 'b').metadata.lables.x)", /Pod has no field `metadata.lables`/],
-  [`${by("'spec.rules[*].hots'")}.items == []`, /^error: .*did you mean `host`/],
-  [`${by("'spec.rules.host'")}.items == []`, /^error: .*`spec.rules` is a list/],
-  [`${by("'spec.rules'")}.items == []`, /^error: .*is not a string, an integer or a boolean/],
-  [`${by("'spec.rules[0].host'")}.items == []`, /^error: .*string literal with a path/],
-  [`${by('request.name')}.items == []`, /^error: .*string literal with a path/],
-])('%s', (expression, text) => {
+  ['the size of a list without `.items`', `size(${LIST}) > 0`, /^warning: .* without `.items`/],
+  ['a loop over a list without `.items`', `${LIST}.exists(one, has(one.spec))`, /without `.items`/],
+  ['a comparison of a list without `.items`', `${LIST} != []`, /without `.items`/],
+  ['a misspelt `.items`', `has(${LIST}.item)`, /without `.items`/],
+  ['`ListBy` without `.items`', `size(${by("'spec.rules[*].host'")}) == 0`, /ListBy\(…\)` is used without `.items`/],
+  [
+    'a misspelt field of an item',
+    `${LIST}.items.all(one, !has(one.spec.rule))`,
+    /^warning: .*Ingress has no field `spec.rule`; did you mean `rules`/,
+  ],
+  [
+    'a misspelt field in a nested list',
+    `${LIST}.items.all(one, one.spec.rules.all(r, r.?hots.orValue('') == ''))`,
+    /no field `spec.rules\[\*\].hots`/,
+  ],
+  [
+    'a misspelt field of one object',
+    "!has(resource.Get('v1', 'pods', 'a', 'b').metadata.lables.x)",
+    /Pod has no field `metadata.lables`/,
+  ],
+  [
+    'a misspelt field in the path of `ListBy`',
+    `${by("'spec.rules[*].hots'")}.items == []`,
+    /^error: .*did you mean `host`/,
+  ],
+  ['a path through a list without `[*]`', `${by("'spec.rules.host'")}.items == []`, /^error: .*`spec.rules` is a list/],
+  [
+    'a path that ends at a list of objects',
+    `${by("'spec.rules'")}.items == []`,
+    /^error: .*is not a string, an integer or a boolean/,
+  ],
+  ['a path with an index', `${by("'spec.rules[0].host'")}.items == []`, /^error: .*string literal with a path/],
+  ['a path that is no literal', `${by('request.name')}.items == []`, /^error: .*string literal with a path/],
+])('reports %s', (_, expression, text) => {
   expect(said(policy('p', expression))).toEqual([expect.stringMatching(text)]);
 });
 
@@ -36,6 +56,9 @@ it.each([
   expect(said(policy('p', expression))).toEqual([]);
 });
 
-it.each(['unique-ingress-hosts', 'drainable-budgets', 'protect-pods-from-exec'])('%s has none', (name) => {
-  expect(said(shipped(name))).toEqual([]);
-});
+it.each(['unique-ingress-hosts', 'drainable-budgets', 'protect-pods-from-exec'])(
+  'reports no slip in the shipped policy %s',
+  (name) => {
+    expect(said(shipped(name))).toEqual([]);
+  },
+);

@@ -130,7 +130,7 @@ describe('when it is written', () => {
     expect(await log.batches()).toHaveLength(3);
   });
 
-  it('when frozen, 30 repetitions of a denial at once, which leaves the other writes for new records', async () => {
+  it('when frozen, writes the first denial and 30 repeats at once, and keeps the other writes for new records', async () => {
     const log = testLog();
     for (let count = 0; count < 40; count++) await report(log, 'web', 'Deny');
     expect(await log.batches()).toHaveLength(31);
