@@ -24,7 +24,7 @@ import { carriedBy } from './access-variants.ts';
 import { inPolicyOrder } from './conversions.ts';
 import type { EntryPlan, EntrySettings } from './entries.ts';
 import { filterOf } from './filter.ts';
-import { NOT_JOINING_NODE } from './joining-nodes.ts';
+import { isForJoiningNodes } from './joining-nodes.ts';
 import type { RoutingEntry } from './routing-entry.ts';
 import { type MatchTerm, NOT_SYSTEM_TRAFFIC } from './terms.ts';
 
@@ -136,7 +136,9 @@ export function checkableTerms(
       rule: term.rule,
       namespaces,
       objects,
-      conditions: term.conditions.filter(({ name }) => name === NOT_SYSTEM_TRAFFIC || name === NOT_JOINING_NODE),
+      conditions: term.conditions.filter(
+        (condition) => condition.name === NOT_SYSTEM_TRAFFIC || isForJoiningNodes(condition),
+      ),
     })),
   );
 }

@@ -20,7 +20,7 @@ import { allPolicies, type CompiledPolicy } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { CACHED_ENTRIES, EVERYTHING, policiesOfEntry } from '#engine/webhook';
 import { allOf, namespaceText, objectLabelsCondition, ruleText } from './condition-text.ts';
-import { NOT_JOINING_NODE } from './joining-nodes.ts';
+import { isForJoiningNodes } from './joining-nodes.ts';
 import { type RoutingEntry, scopedRules } from './routing-entry.ts';
 import { mayMatchClusterScoped } from './scopes.ts';
 import { bindingTerms } from './terms.ts';
@@ -71,14 +71,14 @@ function selectorsOf(
     // The prefilter is compiled separately for each operation and resource (../prefilter/cases.ts). So the condition
     // need not test the operation nor, without wildcards, the group and resource.
     const leftToTest = isWildcardRule(rule) ? { ...rule, operations: ['*'] } : { ...EVERYTHING, scope: rule.scope };
-    const ofRule = conditions.find(({ name }) => name === NOT_JOINING_NODE);
+    const ofRule = conditions.filter(isForJoiningNodes).map(({ expression }) => expression);
     const texts = [
       ruleText(leftToTest, false),
-      ...conditions.filter((condition) => condition !== ofRule).map(({ expression }) => expression),
+      ...conditions.filter((condition) => !isForJoiningNodes(condition)).map(({ expression }) => expression),
       namespaceText(namespaces),
     ];
     const condition = allOf([...texts, ...objects.map(objectLabelsCondition)]);
-    return { rule, condition, ...(ofRule && { ruleCondition: ofRule.expression }) };
+    return { rule, condition, ...(ofRule.length > 0 && { ruleCondition: allOf(ofRule) }) };
   });
 }
 

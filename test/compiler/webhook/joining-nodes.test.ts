@@ -36,6 +36,9 @@ describe.each([true, false])('with prefilter: %s', (prefilter) => {
     ["a kubelet's request for a token", denying('*/*'), token(KUBELET), []],
     ["another user's request for a token", denying('*/*'), token('alice'), ['fail']],
     ["the controller's approval of a certificate", denying('*/*'), approval(APPROVER), []],
+    ["GKE's approval of a certificate", denying('*/*'), approval('system:gcp-controller-manager'), []],
+    ["EKS's approval of a certificate", denying('*/*'), approval('eks:certificate-controller'), []],
+    ["a token for EKS's controller", denying('*/*'), token('eks:certificate-controller'), ['fail']],
     ["a kubelet's approval of a certificate", denying('*/*'), approval(KUBELET), ['fail']],
     ["a kubelet's Pod", denying('*/*'), write(KUBELET, '/pods', 'Pod', 'network'), ['fail']],
   ])('the calls for %s', (_, compiled, request, calls) => {
@@ -47,6 +50,15 @@ it('webhooks for a wildcard do not cover a policy that names what they leave out
   const { routing } = planRouting([denying('*', ['storage.k8s.io'])], {});
 
   expect(uncoveredBindings(routing, denying('csinodes', ['storage.k8s.io']))).toEqual(['p']);
+});
+
+it("webhooks that send a provider's approvals still cover their policy", () => {
+  const { routing } = planRouting([denying('*/*')], {});
+  const [term] = routing.entries[0].terms;
+  const conditions = term.conditions.filter(({ name }) => name !== 'not-a-providers-approval');
+  const older = { ...routing, entries: [{ ...routing.entries[0], terms: [{ ...term, conditions }] }] };
+
+  expect([conditions.length, uncoveredBindings(older, denying('*/*'))]).toEqual([term.conditions.length - 1, []]);
 });
 
 it('a wildcard has the digest that stored routings of 0.16.0 have for it', () => {
