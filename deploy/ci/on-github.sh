@@ -39,19 +39,25 @@ start_finish_if_due() {
   local plan status=0
   plan=$(postern sync --refresh --dry-run) || status=$?
 
-  # A run that waits for an approval holds up the queue, and with it each rollback. A renewal is not worth that.
-  if [[ $plan == 'would renew the URLs of '* ]] && needs_approval; then plan=''; fi
+  if [[ $plan == 'would renew the URLs of '* ]] && ! may_renew; then plan=''; fi
 
   if [[ $plan ]]; then gh workflow run "$WORKFLOW" --ref "$GITHUB_REF_NAME" -f action=finish; fi
   return "$status"
 }
 
-# Whether the environment of the job `sync` has a rule that makes it wait. In doubt it has.
-needs_approval() {
-  local rules
-  rules=$(gh api "repos/$GITHUB_REPOSITORY/environments/$ENVIRONMENT" \
-    --jq '[.protection_rules[]? | select(.type != "branch_policy")] | length') || return 0
-  [[ $rules != 0 ]]
+# Whether a renewal can run without an approval, and says why not. A run that waits for one holds up the queue, and with
+# it each rollback. A wait timer ends by itself.
+may_renew() {
+  local rules skipped='The URLs of the webhooks are not renewed' step='start the action finish by hand'
+  if ! rules=$(gh api "repos/$GITHUB_REPOSITORY/environments/$ENVIRONMENT" \
+    --jq '[.protection_rules[]? | select(.type != "branch_policy" and .type != "wait_timer")] | length'); then
+    report warning "$skipped: this job cannot read the environment $ENVIRONMENT. Check that it exists and that the job may read it, or $step."
+    return 1
+  fi
+
+  [[ $rules != 0 ]] || return 0
+  report notice "$skipped: the environment $ENVIRONMENT needs an approval, for which a rollback would have to wait. To renew them, $step."
+  return 1
 }
 
 start_rollup_if_due() {

@@ -35,8 +35,12 @@ export const PROVIDER_FACTS: Readonly<Record<Provider, ProviderFacts>> = {
   },
   // Azure/AKS#1802
   // From Kubernetes 1.36, AKS Automatic keeps mutations out of its system namespaces (the changelog of Azure/AKS). It
-  // publishes no list of them, so these are the namespaces of its add-ons.
-  aks: { ...PLAIN, callsUrls: false, managedNamespaces: /^(kube-system|aks-.+|(app-routing|gatekeeper)-system)$/ },
+  // publishes no list of them, so these are the namespaces of its add-ons and extensions (Azure/AKS#5645 and #5726).
+  aks: {
+    ...PLAIN,
+    callsUrls: false,
+    managedNamespaces: /^(aks-.+|(kube|app-routing|gatekeeper|flux|dapr)-system|azuresecuritylinuxagent)$/,
+  },
   'self-managed': PLAIN,
 };
 

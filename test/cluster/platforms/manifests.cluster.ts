@@ -79,5 +79,5 @@ it('a local copy with the largest reserve fits a client-side apply, and is then 
   const stored = JSON.parse(
     await cluster.kubectl(['apply', '--validate=strict', '--dry-run=server', '-ojson', '-f-'], list),
   ).items;
-  expect(items.filter((one, index) => !isCurrent(one, stored[index], 'self-managed'))).toEqual([]);
+  expect(items.filter((one, index) => !isCurrent(one, stored[index]))).toEqual([]);
 });

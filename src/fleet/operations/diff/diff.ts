@@ -10,6 +10,7 @@ import type { Cluster } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
 import { senderKeyOf } from '../documents/connection.ts';
 import { configurationAsJson, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
+import { exemptionsOf } from '../objects/managed-namespaces.ts';
 import type { ExistingObjects, ObjectChanges } from '../objects/objects.ts';
 import { actionsOf, joinReferences, marked, NO_CHANGES, objectChanges } from '../objects/objects.ts';
 import { hasUnmarkedRights } from '../objects/older-rights.ts';
@@ -35,9 +36,9 @@ export interface Changes {
  */
 export function diffCluster(target: ClusterTarget, present: PresentState): Changes {
   const { objects, natives, exported, withheldBindings = [] } = present;
-  const { provider, record } = target.connection;
+  const { record } = target.connection;
   const compare = (wanted: readonly JsonObject[], owned: readonly ObjectReference[]): ObjectChanges =>
-    objects ? objectChanges(objects, wanted, owned, provider) : NO_CHANGES;
+    objects ? objectChanges(objects, wanted, owned, exemptionsOf(target.connection)) : NO_CHANGES;
   const isWithheld = ({ kind, name }: ObjectReference): boolean =>
     kind.endsWith('Binding') && withheldBindings.includes(name);
   const copies = target.nativeCopies.objects.filter((object) => !isWithheld(referenceOf(object)));

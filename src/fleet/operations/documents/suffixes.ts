@@ -5,7 +5,7 @@
 import { DAY_MS } from '#engine/values';
 import type { ClusterRecord } from './connection.ts';
 
-const PERIOD_MS = DAY_MS / 2;
+export const PERIOD_MS: number = DAY_MS / 2;
 
 /** Three days. */
 const PERIODS_UNTIL_OVERDUE = 6;
@@ -13,6 +13,11 @@ const PERIODS_UNTIL_OVERDUE = 6;
 /** All clusters change in the same scheduled run, so a fleet of any size needs two runs and two commits a day. */
 function periodAt(now: number): number {
   return Math.floor(now / PERIOD_MS);
+}
+
+/** Whether any of the suffixes that were `seen` in a cluster's webhooks has ended, so that its URL gets no messages. */
+export function hasEndedSuffix({ suffixes }: ClusterRecord, seen: readonly string[]): boolean {
+  return suffixes !== undefined && seen.some((suffix) => !suffixes.includes(suffix));
 }
 
 /** Whether a cluster needs a new suffix. `seen` are those of its webhooks now, and empty if they are not known. */
@@ -35,7 +40,7 @@ export function withNewSuffix(
   return { suffixes: [...new Set([...seen, ...suffixes.slice(-1), made])], suffixPeriod: periodAt(now) };
 }
 
-/** Whether the renewals of a cluster have stopped. False if it has never had one. */
+/** Whether the renewals of a cluster have stopped. False if it has never had one. The last may be dated ahead. */
 export function isRenewalOverdue({ suffixes, suffixPeriod }: ClusterRecord, now: number): boolean {
-  return suffixes !== undefined && periodAt(now) - (suffixPeriod ?? 0) > PERIODS_UNTIL_OVERDUE;
+  return suffixes !== undefined && Math.abs(periodAt(now) - (suffixPeriod ?? 0)) > PERIODS_UNTIL_OVERDUE;
 }

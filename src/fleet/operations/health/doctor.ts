@@ -16,7 +16,6 @@ import { connectionOf, contextOf, declaredIn } from '../documents/connection.ts'
 import { askFunction } from '../documents/deployed.ts';
 import { hasLeft } from '../documents/last-delivery.ts';
 import { leakProblem, readClustersWithLeaked } from '../documents/leaked-clusters.ts';
-import { isRenewalOverdue } from '../documents/suffixes.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { findOriginals, type OriginalSource } from '../objects/originals.ts';
@@ -45,6 +44,7 @@ import { registryChecks, reportedRegistryChecks, rootChecks } from './registry-c
 import { reportedSenderChecks, senderChecks } from './sender-checks.ts';
 import { leakedKeyFindings, signingKeyFindings } from './signing-keys.ts';
 import { snapshotChecks, unrenewedCheck } from './snapshot-checks.ts';
+import { urlChecks } from './url-checks.ts';
 import { verifyStore } from './verify.ts';
 
 /** The name of the check that passes only for a cluster that is enforcing. Users' scripts look for it. */
@@ -153,9 +153,6 @@ function failuresOrSummary(findings: readonly HealthFinding[]): readonly HealthF
   return failed.length > 0 ? failed : [{ check: 'store', result: 'ok', message }];
 }
 
-const OVERDUE_URLS =
-  'its URLs have not been renewed for three days, so one that has leaked still gets messages. `postern sync --refresh --dry-run` says what is in the way';
-
 /**
  * Reads a cluster's state, and returns its checks in the order in which they are printed. If this rejects, the cluster
  * gets one failed check `store` in their place.
@@ -194,7 +191,7 @@ async function clusterChecks(
     ...suspensionLines([[name, cluster]], fleet.now()).map((text) => warningCheck('suspension', text)),
     ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', formatShortWarning(warning))),
     ...(olderPods ? [warningCheck('version', olderPods)] : []),
-    ...(isRenewalOverdue(connectionOf(name, cluster).record, fleet.now()) ? [warningCheck('url', OVERDUE_URLS)] : []),
+    ...(await urlChecks(fleet, state)),
     ...(health.lacksSender && !unmet.some(({ type }) => type === 'facts') ? [unrenewedCheck(name)] : []),
     ...snapshotChecks(state.observed),
     ...(await missingParams(fleet, state, client)).map((text) => warningCheck('param', text)),

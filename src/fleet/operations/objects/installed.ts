@@ -17,8 +17,8 @@ import {
   type WebhookConfiguration,
 } from '#compiler/webhook';
 import { minorOf } from '#engine/kubernetes';
-import type { JsonObject } from '#engine/values';
-import { PROBE, parseCaller } from '#engine/webhook';
+import { type JsonObject, parseJson, stringifyJson } from '#engine/values';
+import { PROBE, parseCaller, withoutSuffixes } from '#engine/webhook';
 import { isDigest } from '#runtime/bundle';
 import { tokenDigest } from '../tokens.ts';
 import { isOwn, REVIEW_PATH } from './objects.ts';
@@ -169,6 +169,11 @@ export function installedAmong(all: readonly WebhookConfiguration[], name: strin
 /** Casts a configuration to `JsonObject`. It is plain JSON, and its interface only lacks the index signature. */
 export function configurationAsJson(configuration: WebhookConfiguration): JsonObject {
   return configuration as unknown as JsonObject;
+}
+
+/** Returns an object without the suffixes of the URLs in it. */
+export function withoutUrlSuffixes(object: JsonObject): JsonObject {
+  return parseJson(withoutSuffixes(stringifyJson(object))) as JsonObject;
 }
 
 /** Returns the webhooks that get real requests: all but that of the probe. */

@@ -7,7 +7,7 @@ import {
   referenceOf,
   referenceText,
 } from '#cluster-client';
-import { NO_AKS_EXEMPTIONS, type Provider } from '#compiler/webhook';
+import { NO_AKS_EXEMPTIONS } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import {
   isList,
@@ -22,7 +22,7 @@ import {
 } from '#engine/values';
 import { CLUSTER_KEY_FILES, canonicalJson } from '#runtime/bundle';
 import { withoutAdmittedChanges } from './admitted-changes.ts';
-import { withoutManagedNamespaces } from './managed-namespaces.ts';
+import { type Exemptions, withoutManagedNamespaces } from './managed-namespaces.ts';
 import { withoutVariables } from './manifest-text.ts';
 
 /**
@@ -89,7 +89,7 @@ export function objectChanges(
   existing: ExistingObjects,
   wanted: readonly JsonObject[],
   owned: readonly ObjectReference[] = [],
-  provider: Provider = 'self-managed',
+  exemptions?: Exemptions,
 ): ObjectChanges {
   const namespaces = namespaceObjectsFor(wanted);
   const keys = new Set(wanted.map(objectReferenceText));
@@ -98,7 +98,7 @@ export function objectChanges(
   const apply = namespaces.filter((namespace) => !existing.has(objectReferenceText(namespace)));
   for (const object of wanted) {
     const actual = existing.get(objectReferenceText(object));
-    if (!isCurrent(object, actual, provider)) apply.push(withResourceVersion(actual, object));
+    if (!isCurrent(object, actual, exemptions)) apply.push(withResourceVersion(actual, object));
   }
 
   return {
@@ -150,12 +150,12 @@ export function joinReferences(
  * Whether the `actual` object needs no update. In general it may have more fields than are wanted. But in webhooks,
  * policies and bindings an extra field can switch something off, so their `webhooks` or `spec` must be equivalent.
  */
-export function isCurrent(wanted: JsonObject, actual: JsonObject | undefined, provider: Provider): boolean {
+export function isCurrent(wanted: JsonObject, actual: JsonObject | undefined, exemptions?: Exemptions): boolean {
   if (!actual || !containsWanted(actual['metadata'], wanted['metadata'])) return false;
   if (!stringAt(wanted, 'apiVersion').startsWith('admissionregistration.k8s.io/'))
     return containsWanted(withoutAdmittedChanges(actual, wanted), withoutDefaults(wanted));
   const content = ({ webhooks, spec }: JsonObject): Json | undefined => webhooks ?? spec;
-  return isEquivalent(content(wanted), content(withoutManagedNamespaces(actual, wanted, provider)));
+  return isEquivalent(content(wanted), content(withoutManagedNamespaces(actual, wanted, exemptions)));
 }
 
 /** Whether two parts of a webhook or a policy are equal, apart from what the API server fills in. */

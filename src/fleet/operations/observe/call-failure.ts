@@ -25,7 +25,7 @@ export function isUntrustedCertificate(error: unknown): boolean {
  */
 export function explainPlatformError(text: string): string | undefined {
   if (!/\b(error(?: code)?:?\s*|cf-error-code">|"error_code":\s*)1103\b/i.test(text)) return undefined;
-  return "Cloudflare's error 1103, which stops all Workers of an account that has reached its spending limit. Check Billing > Spend Management in Cloudflare's dashboard, and raise or remove the limit";
+  return "Cloudflare's error 1103, which stops all Workers of an account. One cause is a spending limit: check Billing > Spend Management in Cloudflare's dashboard. If no limit is reached, look there for a notice about the account, or ask Cloudflare's support";
 }
 
 /** Returns the message of a failed call to the function, with the fix if its certificate is not trusted. */

@@ -4,8 +4,9 @@
  * The comparison uses the routing and the token that the cluster already has. So no prefilter has to be compiled, and a
  * newer release that would compile other webhooks from the same policies and settings finds no difference.
  */
+
 import { type ObjectReference, referenceOf } from '#cluster-client';
-import { DEFAULT_TIMEOUT_SECONDS, type Provider } from '#compiler/webhook';
+import { DEFAULT_TIMEOUT_SECONDS } from '#compiler/webhook';
 import type { Labels } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import { credentialsModeOf, type DeclaredCluster, type Project, storedWebhookSettings } from '#fleet/project';
@@ -18,13 +19,16 @@ import { connectionOf, declarationOf, declaredIn } from '../documents/connection
 import { expectedDefaults } from '../documents/defaults.ts';
 import { nativeCopiesAt } from '../installation/native-copies.ts';
 import {
+  asConfigurations,
   configurationAsJson,
   type Installed,
   isLate,
   isMutatingCopy,
   removableNatives,
   webhookEndpointOf,
+  withoutUrlSuffixes,
 } from '../objects/installed.ts';
+import { type Exemptions, exemptionsOf } from '../objects/managed-namespaces.ts';
 import { indexObjects, marked, objectChanges } from '../objects/objects.ts';
 import { addressOf, clusterConfigurations } from '../render/configurations.ts';
 import { declaredConnection } from '../render/connection.ts';
@@ -87,20 +91,20 @@ export function driftOf(input: DriftInput): Drift {
 
   const nativeCopies = nativeCopiesAt(input.now, name, { ...cluster, ...(kubernetes && { kubernetes }) }, wanted);
   const comparedCopies = nativeCopies.objects.filter((copy) => !(input.omitsMutatingCopies && isMutatingCopy(copy)));
-  const edits = webhookEdits(configurations, installed, connection.provider);
+  const edits = webhookEdits(configurations, installed, exemptionsOf(connection));
   const pendingSetting = changes.find((change) => change.pending)?.pending;
 
   return {
     edited: isMoving ? edits.map(withoutAddress).find(({ fields }) => fields.length > 0) : edits[0],
     setting: pendingSetting ?? (lacksToken ? 'the function does not know its new token yet' : undefined),
-    native: natives && firstNativeChange(comparedCopies, natives, connection.provider),
+    native: natives && firstNativeChange(comparedCopies, natives, exemptionsOf(connection)),
   };
 }
 
 /** Returns the first installed configuration that is not what its routing gives at the declared address. */
 export function findEdit(input: WebhooksInput): WebhookEdit | undefined {
   const { connection, configurations } = expectedWebhooks(input, {});
-  return webhookEdits(configurations, input.installed, connection.provider)[0];
+  return webhookEdits(configurations, input.installed, exemptionsOf(connection))[0];
 }
 
 interface ExpectedWebhooks extends Pick<WantedState, 'connection' | 'configurations'> {
@@ -122,35 +126,41 @@ function expectedWebhooks(input: WebhooksInput, labels: Labels): ExpectedWebhook
     connection,
     input.routingId,
   );
-  // An older suffix does not count as an edit.
-  const suffix = installed.suffixes.find(Boolean);
   const hasLate = installed.configurations.some(isLate);
-  const configurations = clusterConfigurations(routing, { ...address, suffix }, undefined, hasLate);
+  const configurations = clusterConfigurations(routing, address, undefined, hasLate);
   return { settings, connection, configurations };
 }
 
 /** Returns an edit for each installed configuration that differs from the wanted `configurations`, or is missing. */
 function webhookEdits(
   configurations: WantedState['configurations'],
-  installed: Installed,
-  provider: Provider,
+  { configurations: actual, ...calls }: Installed,
+  exemptions: Exemptions,
 ): readonly WebhookEdit[] {
+  // A suffix is no edit. The condition `webhooks` tells whether it still counts.
+  const plain = asConfigurations(actual.map((configuration) => withoutUrlSuffixes(configurationAsJson(configuration))));
+  const installed = { ...calls, configurations: plain };
   const { apply, prune } = objectChanges(
     indexObjects(underWantedNames(configurations, installed)),
     wantedWebhooks({ configurations }),
     ownedWebhooks({ configurations }),
-    provider,
+    exemptions,
   );
   const wanted = configurations.map(({ object }) => object);
-  return [...apply.map(referenceOf), ...prune].map((changed) => editOf(changed, wanted, installed, provider));
+  return [...apply.map(referenceOf), ...prune].map((changed) => editOf(changed, wanted, installed, exemptions));
 }
 
 function firstNativeChange(
   wanted: readonly JsonObject[],
   actual: readonly JsonObject[],
-  provider: Provider,
+  exemptions: Exemptions,
 ): ObjectReference | undefined {
-  const { apply, prune } = objectChanges(indexObjects(actual), wanted.map(marked), removableNatives(actual), provider);
+  const { apply, prune } = objectChanges(
+    indexObjects(actual),
+    wanted.map(marked),
+    removableNatives(actual),
+    exemptions,
+  );
   return apply.map(referenceOf)[0] ?? prune[0];
 }
 

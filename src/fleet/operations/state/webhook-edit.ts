@@ -1,10 +1,10 @@
 /** What somebody has changed in a webhook configuration. */
 import { oneLine } from '#authoring/output';
 import type { ObjectReference } from '#cluster-client';
-import type { Provider, WebhookConfiguration } from '#compiler/webhook';
+import type { WebhookConfiguration } from '#compiler/webhook';
 import { type JsonObject, objectsAt } from '#engine/values';
-import { configurationAsJson, type Installed, isLate, LATE } from '../objects/installed.ts';
-import { withoutManagedNamespaces } from '../objects/managed-namespaces.ts';
+import { configurationAsJson, type Installed, isLate, isMutatingConfiguration, LATE } from '../objects/installed.ts';
+import { type Exemptions, listAddedExclusions, withoutManagedNamespaces } from '../objects/managed-namespaces.ts';
 import { isEquivalent } from '../objects/objects.ts';
 
 export interface WebhookEdit {
@@ -18,11 +18,18 @@ export interface WebhookEdit {
    * field manager. webhooks-condition.ts prints a patch that removes them from last to first, so the order matters.
    */
   readonly additions: readonly string[];
+  /** Namespaces that were excluded from a mutating webhook, in a cluster whose provider does that for its own. */
+  readonly addedExclusions: readonly string[];
 }
 
 /** Formats an edit, as in "its ValidatingWebhookConfiguration was changed or deleted (webhooks[0].failurePolicy)". */
 export function describeEdit({ kind, fields }: WebhookEdit): string {
   return `its ${kind} was changed or deleted${fields.length > 0 ? ` (${oneLine(fields.join(', '))})` : ''}`;
+}
+
+/** Says how to accept the `addedExclusions` of an edit. A customer cannot keep the provider from adding them. */
+export function exclusionFix({ addedExclusions }: WebhookEdit): string {
+  return `if the provider excludes ${oneLine(addedExclusions.join(', '))} from it, add that to the cluster's \`excludedNamespaces\` in postern.yaml, and sync`;
 }
 
 /**
@@ -33,7 +40,7 @@ export function editOf(
   changed: ObjectReference,
   wanted: readonly WebhookConfiguration[],
   installed: Installed,
-  provider: Provider,
+  exemptions: Exemptions,
 ): WebhookEdit {
   const { kind, name } = changed;
   // Whoever applies a file may rename its configurations, so they are matched by their kind. `LATE` is the second
@@ -42,12 +49,13 @@ export function editOf(
     configuration.kind === kind && isLate(configuration) === (name === LATE);
   const expected = wanted.find(isCounterpart);
   const actual = installed.configurations.find(isCounterpart);
-  if (!expected || !actual) return { kind, name, fields: [], additions: [] };
+  if (!expected || !actual) return { kind, name, fields: [], additions: [], addedExclusions: [] };
 
   const fields: string[] = [];
   const additions: string[] = [];
+  const excluded: string[] = [];
   const entries = objectsAt(
-    withoutManagedNamespaces(configurationAsJson(actual), configurationAsJson(expected), provider),
+    withoutManagedNamespaces(configurationAsJson(actual), configurationAsJson(expected), exemptions),
     'webhooks',
   );
   for (const [index, entry] of entries.entries()) {
@@ -58,13 +66,15 @@ export function editOf(
       continue;
     }
 
+    if (exemptions && isMutatingConfiguration(actual))
+      excluded.push(...listAddedExclusions(entry, expectedEntry, exemptions));
     for (const field of Object.keys({ ...expectedEntry, ...entry })) {
       if (isEquivalent(pickField(field, expectedEntry), pickField(field, entry))) continue;
       fields.push(`webhooks[${index}].${field}`);
       additions.push(...additionsTo(field, expectedEntry, entry).map((path) => `/webhooks/${index}/${path}`));
     }
   }
-  return { kind, name: actual.metadata.name, fields, additions };
+  return { kind, name: actual.metadata.name, fields, additions, addedExclusions: [...new Set(excluded)] };
 }
 
 /**

@@ -8,6 +8,7 @@ import type { ProbeReport } from '#runtime/admission';
 import { isInEffect, pinFor } from '#runtime/bundle';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
 import { expectedDefaults } from '../documents/defaults.ts';
+import { hasEndedSuffix } from '../documents/suffixes.ts';
 import { CHECK_FILES, connectCommand } from '../hints.ts';
 import { hasEarlyException } from '../installation/early-exceptions.ts';
 import { hasAksExemptions } from '../objects/aks.ts';
@@ -20,7 +21,7 @@ import { failing, type Problem, pending } from './condition.ts';
 import { leftConfigurationsProblem } from './hand-written.ts';
 import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
 import { suspensionText } from './suspension.ts';
-import { describeEdit, type WebhookEdit } from './webhook-edit.ts';
+import { describeEdit, exclusionFix, type WebhookEdit } from './webhook-edit.ts';
 
 /** Returns the first thing that is wrong with a cluster's webhooks, or `undefined`. */
 export function webhooksProblem(state: ObservedClusterState): Problem | undefined {
@@ -106,6 +107,10 @@ function problemInWebhooks(
   const { project, name, cluster, channel, observed, wanted, drift, fix } = state;
   const leftProblem = leftConfigurationsProblem(state);
   if (leftProblem !== undefined) return pending(leftProblem);
+  if (hasEndedSuffix(connectionOf(name, cluster).record, installed.suffixes))
+    return failing(
+      `its URLs are out of date, as after a restore, so its users see no messages and violations leave no records: ${restoreFix(state)}`,
+    );
   if (hasBothNames(installed))
     return pending(`its mutations run twice, in the configurations ${FIRST} and postern: ${fix}`);
   if (installed.routings.length > 1)
@@ -156,6 +161,7 @@ function nativeCopyFix({ cluster, now, fix }: ObservedClusterState): string {
 function editText(state: ObservedClusterState, edit: WebhookEdit): string {
   const { kind, name, additions } = edit;
   const what = describeEdit(edit);
+  if (edit.addedExclusions.length > 0) return `${what}: ${exclusionFix(edit)}. Otherwise, ${restoreFix(state)}`;
   if (wayOf(state.delivery).replacesObjects || additions.length === 0) return `${what}: ${restoreFix(state)}`;
 
   // Backwards, because a removal shifts the later items of a list.

@@ -2,10 +2,11 @@
  * The second part of `postern sync --refresh`: gives the URLs of each cluster's webhooks a new suffix when that is due
  * (documents/suffixes.ts). A renewal changes nothing else, and leaves a cluster alone if a sync would.
  */
+
 import { randomBytes } from 'node:crypto';
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
-import { HOUR_MS, type JsonObject, parseJson, stringifyJson } from '#engine/values';
+import { HOUR_MS } from '#engine/values';
 import { withoutSuffixes } from '#engine/webhook';
 import { deliveryTo, type SyncDelivery, wayOf } from '#fleet/project';
 import { type Cluster, canonicalJson } from '#runtime/bundle';
@@ -16,7 +17,8 @@ import { connectionOf, declaredIn } from '../documents/connection.ts';
 import { withLease } from '../documents/lease.ts';
 import { needsNewSuffix } from '../documents/suffixes.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import type { Installed } from '../objects/installed.ts';
+import { type Installed, withoutUrlSuffixes } from '../objects/installed.ts';
+import { exemptionsOf } from '../objects/managed-namespaces.ts';
 import { indexObjects, objectChanges } from '../objects/objects.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import { observeInStore } from '../observe/in-store.ts';
@@ -66,9 +68,9 @@ async function isDue(
   const newest = record.suffixes?.at(-1);
   if (newest !== undefined && !delivered.suffixes.includes(newest)) return true;
 
-  // In the hour after a change, somebody may be watching or undoing it.
+  // In the hour after a change, somebody may be watching or undoing it. A wrong clock can have dated it ahead.
   const { channel } = await existingChannel(fleet.store, cluster.channel);
-  if (fleet.now() - Date.parse(channel.createdAt) < HOUR_MS) return false;
+  if (Math.abs(fleet.now() - Date.parse(channel.createdAt)) < HOUR_MS) return false;
 
   const seen = wayOf(delivery).appliesAtOnce
     ? delivered
@@ -107,9 +109,9 @@ async function refuseMoreThanRenewal(plan: Plan): Promise<void> {
 }
 
 function changesBesidesSuffix({ changes, present, connection }: Plan): Changes {
-  const plain = (object: JsonObject): JsonObject => parseJson(withoutSuffixes(stringifyJson(object))) as JsonObject;
-  const existing = indexObjects([...(present.objects?.values() ?? [])].map(plain));
-  const { apply } = objectChanges(existing, changes.webhooks.apply.map(plain), [], connection.provider);
+  const existing = indexObjects([...(present.objects?.values() ?? [])].map(withoutUrlSuffixes));
+  const wanted = changes.webhooks.apply.map(withoutUrlSuffixes);
+  const { apply } = objectChanges(existing, wanted, [], exemptionsOf(connection));
 
   const files = changes.files.filter(({ file, text = '' }) => {
     const written = present.exported?.files[file];

@@ -112,6 +112,42 @@ describe('in a cluster of a direct sync', () => {
     expect([await warnsAfter(6), await warnsAfter(1)]).toEqual([false, true]);
   });
 
+  it('a revision that is dated ahead holds up no renewal', async () => {
+    const { later } = await synced();
+
+    expect((await later(-60 * HALF_DAY)).out).toBe(RENEWED);
+  });
+
+  it('doctor warns if a project has a workflow that has never renewed the URLs', async () => {
+    const { world, later } = await synced();
+    const warns = async (readFile) =>
+      JSON.stringify(await diagnose(world.fleet({ readFile }))).includes('has never renewed');
+    const withWorkflow = async (path) => (path.endsWith('job.sh') ? '' : undefined);
+
+    expect(await warns(withWorkflow)).toBe(false);
+    world.tick(2 * HALF_DAY);
+    expect([await warns(withWorkflow), await warns(async () => undefined)]).toEqual([true, false]);
+    await later();
+    expect(await warns(withWorkflow)).toBe(false);
+  });
+
+  it('status and doctor fail for a restored cluster whose URLs are out of date, until their step', async () => {
+    const { world, prod, later } = await synced();
+    const backup = structuredClone([...prod.objects.values()].filter(({ webhooks }) => webhooks));
+    await later();
+    await later();
+    prod.put(...backup);
+
+    const status = async () => (await fleetStatus(world.fleet(), true)).clusters[0];
+    const reason = expect.stringMatching(/its URLs are out of date.*run `postern sync`/);
+    expect(await status()).toMatchObject({ state: 'failing', reason });
+    expect((await diagnose(world.fleet())).clusters[0].findings).toContainEqual(
+      expect.objectContaining({ result: 'failed', message: reason }),
+    );
+    await world.sync(POLICIES);
+    expect(await status()).toMatchObject({ state: 'enforcing' });
+  });
+
   it('a plain sync keeps the URLs', async () => {
     const { world, later } = await synced();
     await later();

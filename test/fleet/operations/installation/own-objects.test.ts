@@ -213,6 +213,6 @@ describe('whether a Deployment is current', () => {
     ['another image', { resources: RAISED, image: 'other' }, false],
     ['another argument', { resources: RAISED, command: ['watch', '--other'] }, false],
   ])('with %s', (_, changes, expected) => {
-    expect(isCurrent(deployment(), deployment(changes), 'self-managed')).toBe(expected);
+    expect(isCurrent(deployment(), deployment(changes))).toBe(expected);
   });
 });

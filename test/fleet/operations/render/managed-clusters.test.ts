@@ -150,6 +150,7 @@ describe('GKE Autopilot and AKS Automatic', () => {
     ['its namespaces in a validating webhook', 'gke', VALIDATING, OWN, false],
     ['its namespaces at another provider', 'eks', MUTATING, OWN, false],
     ['those of AKS', 'aks', MUTATING, adding(NAME, 'kube-system', 'aks-istio-system', 'app-routing-system'), true],
+    ['its extensions', 'aks', MUTATING, adding(NAME, 'flux-system', 'dapr-system', 'azuresecuritylinuxagent'), true],
     ['those of GKE on AKS', 'aks', MUTATING, OWN, false],
     ['a namespace of a user', 'gke', MUTATING, adding(NAME, 'gke-managed-cim', 'shop'), false],
     ['a label', 'gke', NATIVE_COPY, adding('team', 'gke-managed-cim'), false],
@@ -160,6 +161,21 @@ describe('GKE Autopilot and AKS Automatic', () => {
     edit(key, ({ webhooks, spec }) => change(webhooks?.[0] ?? spec.matchConstraints));
     expect((await health()).state === 'enforcing').toBe(isIntact);
     expect((await sync({ isDryRun: true })).actions).toEqual(isIntact ? [] : [`apply ${key}`]);
+  });
+
+  it.each(['acstor', 'acs*'])('another name fails the sync, until `excludedNamespaces` has %s', async (excluded) => {
+    world.project.clusters.prod = { provider: 'aks' };
+    const { apply } = prod.client;
+    prod.client.apply = async (objects, ...rest) => {
+      await apply(objects, ...rest);
+      if (objects.some(({ metadata }) => metadata.name === '0-postern'))
+        edit(MUTATING, ({ webhooks }) => adding(NAME, 'flux-system', 'acstor')(webhooks[0]));
+    };
+
+    const advice = /excludes acstor from it, add that to the cluster's `excludedNamespaces`/;
+    expect([(await sync()).failure, (await health()).reason]).toEqual(Array(2).fill(expect.stringMatching(advice)));
+    world.project.clusters.prod.excludedNamespaces = ['kube-system', excluded];
+    expect([(await sync()).failure, (await health()).state]).toEqual([undefined, 'enforcing']);
   });
 });
 

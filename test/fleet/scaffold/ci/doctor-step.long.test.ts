@@ -24,15 +24,18 @@ it('the doctor notifies the address in the secret', () => {
   expect(runJob('doctor', { programs, secrets }).lines).toContain('doctor --notify chat');
 });
 
+const RENEWAL = 'would renew the URLs of prod';
+
 it.each([
-  ['no rule', 'echo 0', 'would renew the URLs of prod', true],
-  ['required reviewers', 'echo 1', 'would renew the URLs of prod', false],
-  ['rules that cannot be read', 'return 1', 'would renew the URLs of prod', false],
-  ['required reviewers', 'echo 1', 'plan for 1 cluster', true],
-])('in an environment with %s, a renewal never waits in the queue (%s, %s)', (_, rules, plan, startsRun) => {
+  ['no rule', 'echo 0', RENEWAL, true, /^$/],
+  ['required reviewers', 'echo 1', RENEWAL, false, /^::notice::.*not renewed: .* needs an approval/],
+  ['rules that cannot be read', 'return 1', RENEWAL, false, /^::warning::.*not renewed: .* cannot read/],
+  ['required reviewers', 'echo 1', 'plan for 1 cluster', true, /^$/],
+])('in an environment with %s, a renewal never waits in the queue (%s, %s)', (_, rules, plan, startsRun, note) => {
   const gh = `gh() { if [[ $2 == repos/acme/fleet/environments/* ]]; then ${rules}; else echo "$*"; fi; }`;
   const programs = `GITHUB_REPOSITORY=acme/fleet; ${gh}; node() { [[ $3 != --refresh ]] || echo '${plan}'; }`;
 
-  const { status, lines } = runJob('doctor', { programs });
+  const { status, lines, stderr } = runJob('doctor', { programs });
   expect([status, lines.includes('workflow run policies.yml --ref main -f action=finish')]).toEqual([0, startsRun]);
+  expect(stderr).toMatch(note);
 });
