@@ -83,14 +83,16 @@ async function findJoinedToken(
  * also accepts a derived one, which only probes from here use.
  */
 async function withCallerToken(
-  { signer }: Fleet,
+  { signer, project }: Fleet,
   name: string,
   last: RestorableFields | undefined,
   token: string,
 ): Promise<ChosenToken> {
-  const { salt = newToken() } = connectionOf(name, last).record;
+  const { salt = newToken(), callerDigest } = connectionOf(name, last).record;
   const callerToken = await derivedCallerToken(signer, name, salt);
-  return { token, callerToken, tokens: [tokenDigest(callerToken)], salt };
+  // A plan without the signing key cannot derive the token, and assumes that the sync gets the same one again.
+  const assumed = !signer && project.publicKeys.length > 0 ? callerDigest : undefined;
+  return { token, callerToken, tokens: [assumed ?? tokenDigest(callerToken)], salt };
 }
 
 /**

@@ -24,7 +24,8 @@ export async function refuseOtherChanges(fleet: Fleet, plan: Plan): Promise<void
   if (isSuspended(observed.installed)) throw new InputError('it is suspended, and a sync would end that');
 
   // This comes before the edits, because a new address would look like one.
-  const unsynced = findUnsyncedChange(plan, before) ?? (plan.connection.isRotating ? 'its token' : undefined);
+  const isRotating = plan.connection.isRotating || before.tokens.length !== plan.document.tokens.length;
+  const unsynced = findUnsyncedChange(plan, before) ?? (isRotating ? 'its token' : undefined);
   if (unsynced !== undefined) throw new InputError(`${UNSYNCED} (${unsynced})`);
 
   const edit = await findHandEdit(fleet, request.name, before, observed.installed);
@@ -61,7 +62,7 @@ export function findUnsyncedChange(plan: Plan, before: Cluster): string | undefi
   const isSameCluster = (stored.record.uid ?? connection.record.uid) === connection.record.uid;
   if (formatSettings(stored) !== formatSettings(connection) || before.celCosts !== document.celCosts || !isSameCluster)
     return 'its settings';
-  if (before.tokens.join() !== document.tokens.join()) return 'its token';
+  if (document.tokens.some((token) => !before.tokens.includes(token))) return 'its token';
 
   // A revision can bring a sender, but changes no running one.
   const changesPod = changes.rights.apply.some(

@@ -204,6 +204,18 @@ describe('in a cluster of a direct sync', () => {
   });
 });
 
+it('a dry run without the signing key finds that the URLs of a joined cluster are due', async () => {
+  const { world, ci, join, deliverInStages, report } = await exportedFleet();
+  await join();
+  await deliverInStages(POLICIES);
+  world.tick(HALF_DAY);
+  await report();
+
+  expect(await runRefresh(ci({ signer: undefined }), 'dry-run')).toMatchObject({
+    out: 'would renew the URLs of prod\n',
+  });
+});
+
 it('an export gets no further suffix while its files are not applied, and is never pending for one', async () => {
   const { world, prod, ci, join, deliver, deliverInStages, report, status, textOf } = await exportedFleet();
   await join();
