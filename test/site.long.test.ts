@@ -43,6 +43,11 @@ it('a link to a missing file stops the build, and names the page', () => {
   expect(() => linkedFiles(root, new Map())).toThrow('guide.md links to gone.md, which does not exist');
 });
 
+it('a picture for dark mode becomes two images, of which the switch of the site shows one', () => {
+  const page = linkedFiles('.', new Map()).get('docs/guides/testing.md');
+  expect(page).toMatch(/<img class="when-light" src="\S+playground-light.png".*<img class="when-dark" src="\S+playground-dark.png"/);
+});
+
 describe.skipIf(!browserPath)('the site', () => {
   let server: ChildProcess;
   let browser: Browser;

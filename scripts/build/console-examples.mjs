@@ -3,6 +3,9 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 
+/** These object only where a cluster lacks an object. No text can show that, so they have only the requests that pass. */
+const DENIES_FOR_ABSENCE = ['network-policies'];
+
 /** Returns an example for each of these policies of the repository in `root`. */
 export function examples(root, names) {
   return Promise.all(names.map((name) => example(join(root, 'policies'), name)));
@@ -27,7 +30,9 @@ async function example(policies, name) {
     cluster: [policy, binding, attestor, answers, ...params, ...namespaces]
       .filter((text) => text !== undefined)
       .join('---\n'),
-    requests: [request, reviewRequest].map((convert) => requestsOf(tests, convert)).find((found) => found.length > 0),
+    requests: DENIES_FOR_ABSENCE.includes(name)
+      ? tests.filter((test) => !hasEffect(test)).flatMap(request)
+      : [request, reviewRequest].map((convert) => requestsOf(tests, convert)).find((found) => found.length > 0),
   };
 }
 

@@ -5,6 +5,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { codeBlock } from './markdown.ts';
+import { withThemedPictures } from './themed-pictures.ts';
 
 /** Code, which is left as it is, or a link up to the end of its path: `](path`, `src="path` or `srcset="path`. */
 const CODE_OR_LINK = /^ *```[\s\S]*?^ *```$|`[^`\n]+`|(\]\(| src(?:set)?=")(?![a-z]+:|#)([^)"#\s]+)/gm;
@@ -38,7 +39,7 @@ export function linkedFiles(root: string, generated: ReadonlyMap<string, string>
       const published = siteFile(root, target).path.replace(/^public\//, '');
       return `${opening}./${posix.relative(posix.dirname(path), published)}`;
     };
-    files.set(path, typeof content === 'string' ? content.replace(CODE_OR_LINK, follow) : content);
+    files.set(path, typeof content === 'string' ? withThemedPictures(content).replace(CODE_OR_LINK, follow) : content);
   }
   return files;
 }

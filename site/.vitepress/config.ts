@@ -36,6 +36,8 @@ export default defineConfig({
   // The examples of the front page need the room of its outline.
   transformPageData(page) {
     if (page.relativePath === 'index.md') page.frontmatter['aside'] = false;
+    // For style.css.
+    if (page.relativePath === 'docs/reference/policies.md') page.frontmatter['pageClass'] = 'catalog';
   },
   markdown: {
     anchor: { slugify },

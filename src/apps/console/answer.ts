@@ -28,6 +28,8 @@ export interface DocumentProblem extends DocumentRange {
 export type PlaygroundAnswer =
   /** A document has errors; `problems` has them. */
   | { readonly kind: 'faulty' }
+  /** The pane Cluster has no policy. `isForeign` says that it has one of Kyverno or Gatekeeper. */
+  | { readonly kind: 'no-policy'; readonly isForeign: boolean }
   /** The engine has failed. */
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'judged'; readonly objects: readonly ObjectAnswer[] };
@@ -64,7 +66,16 @@ export interface ClientLine {
 }
 
 /** What a policy did, the most important thing first. */
-export type PolicyEffect = 'denies' | 'fails' | 'unchecked' | 'warns' | 'audits' | 'changes' | 'passes' | 'unmatched';
+export type PolicyEffect =
+  | 'denies'
+  | 'fails'
+  | 'unchecked'
+  | 'warns'
+  | 'audits'
+  | 'changes'
+  | 'passes'
+  | 'may-apply'
+  | 'unmatched';
 
 export interface PolicyView {
   readonly name: string;

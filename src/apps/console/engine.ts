@@ -1,6 +1,6 @@
 /** The engine, in a worker of its own: the page stays quick while it thinks. */
 import type { PartView, Played, SavedTest } from './answer.ts';
-import { withModules } from './late.ts';
+import { LoadFailure, withModules } from './late.ts';
 import { createPlayer } from './play.ts';
 import type { FleetSituation } from './situation.ts';
 
@@ -22,7 +22,7 @@ addEventListener('message', async ({ data, ports }: MessageEvent<Question>) => {
   try {
     port?.postMessage({ value: await withModules(async () => answer(data)) });
   } catch (error) {
-    port?.postMessage({ error: String(error) });
+    port?.postMessage({ error: error instanceof LoadFailure ? error.message : String(error) });
   }
 });
 

@@ -1,12 +1,13 @@
 /**
  * Hands the playground's objects to the judge of `postern check`. The pane Cluster stands for both `--policies` and
- * `--cluster-objects`, and the objects before an update for `--old`.
+ * `--cluster-objects`. Unlike `--old`, an update merges nothing: it sends its object as `kubectl replace` does.
  */
 import type { JudgedRequest } from '#authoring/check/judge/context.ts';
 import { judgeFor, judgeWithRequests, type Setup } from '#authoring/check/judge/judge.ts';
-import { openManifests } from '#authoring/check/judge/manifests.ts';
+import { type Manifests, openManifests } from '#authoring/check/judge/manifests.ts';
 import type { FactAdvice } from '#authoring/check/judge/missing-facts.ts';
-import type { ObjectResult } from '#authoring/check/results.ts';
+import { isMeantForApi, isToolSettings, NO_OBJECT } from '#authoring/check/repository/foreign-documents.ts';
+import { type ObjectResult, type ObjectToJudge, type SkippedInput, skipped } from '#authoring/check/results.ts';
 import { clusterKindsFor, impersonate, isParamWithoutNamespace } from '#authoring/simulate';
 import { writtenImages } from '#authoring/simulate/written-images.ts';
 import type { Manifest } from '#compiler/manifest';
@@ -65,11 +66,7 @@ export async function judgeRequest(
 
   const objects: Judgement['objects'][number][] = [];
   for (const given of request) {
-    const subject = subjectOf(given.object, operation);
-    const judged = await judgeWithRequests(
-      judge,
-      subject.isDeleted ? subject : manifests.withPreviousState(subject, false),
-    );
+    const judged = await judgeWithRequests(judge, toJudge(given, operation, manifests));
     const unknownFields = new Set(warnings.splice(0));
 
     objects.push({ ...judged, unknownFields });
@@ -77,4 +74,19 @@ export async function judgeRequest(
     problems.push(...placeRefusal(given, judged.result, () => clusterKindsFor(compiled, setup.objects)));
   }
   return { setup, objects };
+}
+
+/** Skips what `check` skips in a folder, such as a Kustomization. */
+function toJudge(
+  { object, oldObject }: RequestObject,
+  operation: FleetSituation['operation'],
+  manifests: Manifests,
+): ObjectToJudge | SkippedInput {
+  const subject = subjectOf(object, operation);
+  if (subject.request) return subject;
+  if (isToolSettings(object.object) || !isMeantForApi(object.object))
+    return skipped('harmless', `${NO_OBJECT}, so no API server would get it`, undefined, object.kind);
+
+  if (oldObject) return { ...subject, oldObject: oldObject.object };
+  return subject.isDeleted ? subject : manifests.withPreviousState(subject, false);
 }

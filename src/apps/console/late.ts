@@ -13,6 +13,13 @@ export class NotLoaded extends Error {
   }
 }
 
+/** A script of the page did not arrive. A browser remembers that until the page is loaded again. */
+export class LoadFailure extends Error {
+  constructor() {
+    super('A part of this page could not be loaded. Check your network, and reload the page.');
+  }
+}
+
 type Members = Readonly<Record<PropertyKey, unknown>>;
 
 /**
@@ -44,7 +51,7 @@ export async function withModules<T>(call: () => Promise<T>): Promise<T> {
       return await call();
     } catch (error) {
       if (!(error instanceof NotLoaded)) throw error;
-      await error.load();
+      await error.load().catch(() => Promise.reject(new LoadFailure()));
     }
   }
 }

@@ -13,8 +13,20 @@ export function spanToDocumentRange(span: Span, document: DocumentName): Documen
   return { document, from: start, to: end, line: lineOf(source, start) };
 }
 
-export function problemOf({ severity, message, help, span }: Diagnostic, document: DocumentName): DocumentProblem {
+const LOOK_ABOVE =
+  'The mistake can be above this line: look for a missing colon, a colon without a space after it, or an open quote.';
+
+export function problemOf(
+  { severity, code, message, help, span }: Diagnostic,
+  document: DocumentName,
+): DocumentProblem {
   const place = span ? spanToDocumentRange(span, document) : startOf(document);
+
+  // A parser notices such a mistake only where the text stops making sense, so the line before is marked too.
+  if (span && code === 'yaml-syntax' && help === undefined && !span.source.parent) {
+    const lineBefore = /\S.*\n.*$/.exec(span.source.text.slice(0, place.from).slice(-1_000));
+    return { ...place, from: place.from - (lineBefore?.[0].length ?? 0), severity, message, help: LOOK_ABOVE };
+  }
   return { ...place, severity, message, ...(help === undefined ? {} : { help }) };
 }
 

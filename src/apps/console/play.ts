@@ -1,6 +1,8 @@
 /** Plays a situation: reads its texts, has them judged, and presents the result. */
 
 import { reportCopy } from '#authoring/check/results.ts';
+import type { Manifest } from '#compiler/manifest';
+import { allPolicies } from '#engine/policy';
 import type { PartView, Played, SavedTest } from './answer.ts';
 import { type ConsoleCluster, describeConsoleCluster } from './cluster.ts';
 import { judgeRequest } from './judge-request.ts';
@@ -37,6 +39,8 @@ export function createPlayer(): Player {
       views = viewer(documents);
       test = async () => NO_TEST;
       if (!policies || !request) return { problems, answer: { kind: 'faulty' } };
+      if (allPolicies(policies.compiled).length === 0)
+        return { problems, answer: { kind: 'no-policy', isForeign: documents.some(isOfOtherEngine) } };
 
       const judgement = await judgeRequest(request, situation, documents, policies, problems);
       test = () => saveAsTest(judgement, policies, situation);
@@ -49,6 +53,10 @@ export function createPlayer(): Player {
     parts: (id) => views.parts(id),
     test: () => test(),
   };
+}
+
+function isOfOtherEngine({ apiVersion }: Manifest): boolean {
+  return /(?:^|\.)(?:kyverno\.io|gatekeeper\.sh)\//.test(apiVersion);
 }
 
 function hasSameCluster(one: FleetSituation, other: FleetSituation): boolean {

@@ -112,9 +112,11 @@ function effectOf(applications: readonly Application[]): Pick<PolicyView, 'effec
   }
   if (applications.some(({ steps }) => steps.some(({ patch = [] }) => patch.length > 0)))
     return { effect: 'changes', reasons: [] };
-  const reasons = applications.flatMap(({ reason }) => reason?.message ?? []);
-  const applies = reasons.length < applications.length;
-  return applies ? { effect: 'passes', reasons: [] } : { effect: 'unmatched', reasons: [...new Set(reasons)] };
+  const reasons = applications.flatMap(({ reason }) => reason ?? []);
+  if (reasons.length < applications.length) return { effect: 'passes', reasons: [] };
+
+  const effect = reasons.some(({ isUnknown }) => isUnknown) ? 'may-apply' : 'unmatched';
+  return { effect, reasons: [...new Set(reasons.map(({ message }) => message))] };
 }
 
 /** Each expression once, without the messages of validations that pass. The engine evaluates these too, and variables again for them. */

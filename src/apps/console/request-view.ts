@@ -1,10 +1,12 @@
 /** Presents one judged request: what kubectl prints, what has changed, and what each policy did. */
 import type { JudgedRequest } from '#authoring/check/judge/context.ts';
+import { notingUnknownLabels } from '#authoring/check/judge/unknown-labels.ts';
 import { isSkipped, type ObjectFinding, type ObjectResult } from '#authoring/check/results.ts';
 import { diffAsYaml, yamlOf } from '#authoring/output/object-changes.ts';
 import { type Admission, combinePhases, type Submission } from '#authoring/simulate';
-import type { Explainer } from '#compiler/explain';
+import type { Application, Explainer } from '#compiler/explain';
 import { writeYaml } from '#compiler/manifest';
+import type { Outcome } from '#engine/policy';
 import { objectAt, stringAt, stringifyJson, stringsAt } from '#engine/values';
 import type { PolicyView, RequestView } from './answer.ts';
 import { kubectlLines } from './kubectl.ts';
@@ -32,12 +34,11 @@ export function requestView(
   // The result also has each denial that a mutation without its facts might have prevented.
   const ofResult = isSkipped(result) ? [] : result.findings.filter((finding) => finding.dependent === dependent);
   const unchecked = [...judged.findings, ...ofResult].filter(({ action }) => action === 'NotChecked');
+  const storyOf = (outcome: Outcome | undefined): readonly Application[] =>
+    notingUnknownLabels(outcome ? engine.explain(outcome) : [], judged.unknownNamespace);
   const policies = [
-    ...views.policies('MutatingAdmissionPolicy', answer.mutated ? engine.explain(answer.mutated) : []),
-    ...views.policies(
-      'ValidatingAdmissionPolicy',
-      answer.outcome === answer.mutated ? [] : engine.explain(answer.outcome),
-    ),
+    ...views.policies('MutatingAdmissionPolicy', storyOf(answer.mutated)),
+    ...views.policies('ValidatingAdmissionPolicy', answer.outcome === answer.mutated ? [] : storyOf(answer.outcome)),
   ];
 
   const { verdict } = combinePhases(answer);

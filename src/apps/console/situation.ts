@@ -1,8 +1,8 @@
 /** What the playground is given. All of it is in the link of the page. */
-import type { KNOWN_VERSIONS } from '#engine/kubernetes';
+import type { SUPPORTED_VERSIONS } from '#engine/kubernetes';
 
 export interface FleetSituation {
-  readonly kubernetes: (typeof KNOWN_VERSIONS)[number];
+  readonly kubernetes: (typeof SUPPORTED_VERSIONS)[number];
   /** What the cluster has, as YAML: policies, bindings, params, namespaces, definitions, roles. */
   readonly cluster: string;
   /** Which cluster of a fleet it is: `prod,env=prod`. Empty for all bindings. */

@@ -1,6 +1,7 @@
 /** Writes an answer as a test that expects it (docs/guides/testing.md). */
 
 import type { JudgedRequest } from '#authoring/check/judge/context.ts';
+import { notingUnknownLabels } from '#authoring/check/judge/unknown-labels.ts';
 import { formatFinding, isSkipped, type ObjectResult } from '#authoring/check/results.ts';
 import {
   type Admission,
@@ -10,14 +11,16 @@ import {
   decideThroughPhases,
   type Kinds,
   simulate,
+  storyOf,
   submit,
   typeOf,
 } from '#authoring/simulate';
 import { listViolationMessages } from '#authoring/testing/observed.ts';
+import type { Explainer } from '#compiler/explain';
 import { writeYaml } from '#compiler/manifest';
 import { type AdmissionRequest, DEFAULT_VERSION } from '#engine/kubernetes';
 import { type AccessAnswer, type AccessNeed, allPolicies, type CompiledPolicies } from '#engine/policy';
-import { editAt, isList, isObject, type Json, type JsonObject, own, stringifyJson } from '#engine/values';
+import { editAt, type Json, type JsonObject } from '#engine/values';
 import type { Engine } from '#runtime/admission';
 import type { FactSource, Snapshot } from '#runtime/facts';
 import type { SavedTest } from './answer.ts';
@@ -38,7 +41,10 @@ export async function saveAsTest(
   { compiled, engine, images }: ConsolePolicies,
   { view, kubernetes }: FleetSituation,
 ): Promise<SavedTest> {
-  const [gap] = objects.flatMap(({ result, requests }) => gapsOf(result, requests));
+  const [gap] = objects.flatMap(({ result, requests }) => [
+    ...gapsOf(result, requests),
+    ...requests.flatMap((judged) => unknownLabelsOf(judged, engine)),
+  ]);
   if (gap !== undefined) return { obstacle: `No test was saved, because this answer is not complete. ${gap}` };
 
   const { snapshot, kinds } = simulate(compiled, setup.objects);
@@ -86,6 +92,13 @@ function gapsOf(result: ObjectResult, requests: readonly JudgedRequest[]): reado
   return gaps.map(formatFinding);
 }
 
+/** A test would take an unknown label for absent, and so never run the policy that selects by it. */
+function unknownLabelsOf({ answer, unknownNamespace }: JudgedRequest, engine: Explainer): readonly string[] {
+  if (answer.kind === 'undecided') return [];
+  const story = notingUnknownLabels(storyOf(engine, answer), unknownNamespace);
+  return story.flatMap(({ policy, reason }) => (reason?.isUnknown ? `${policy}: ${reason.message}` : []));
+}
+
 /** An object's own request always is. That of a controller is if a policy objects to it or changes it, and it can happen. */
 function isWorthTesting(
   { dependent, isPrediction, answer }: JudgedRequest,
@@ -112,9 +125,9 @@ async function testOf(description: JsonObject, world: TestWorld): Promise<JsonOb
   const result = await decideThroughPhases(world.engine, request, world.facts, submission);
   if (result.kind === 'undecided') throw new Error(result.message);
 
-  // Only a whole object shows that a field is gone. `postern test` adds defaults to that too, unless the test is raw.
+  // Only a whole object shows each change of a patch. `postern test` adds defaults to that too, unless the test is raw.
   const isExact = 'raw' in description || 'request' in description;
-  if (!isExact && hasLostField(result.original, result.object)) {
+  if (!isExact && isChanged(result)) {
     const { object = null, oldObject } = request;
     return testOf({ ...description, raw: true, object, ...(oldObject && { oldObject }) }, world);
   }
@@ -192,30 +205,14 @@ function literally(text: string): string {
   return /^\/.+\/$/s.test(text) ? `/${text.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')}/` : text;
 }
 
-/** `patched` cannot say that a field is absent, so after a removal the test expects the whole object. */
-function expectedObject({ original, object }: Admission): JsonObject {
-  if (!original || !object) return {};
-  if (hasLostField(original, object)) return { object };
-
-  const patched = changedMembers(original, object);
-  return patched === undefined ? { unchanged: true } : { patched };
+/** `patched` cannot say that a field is absent, so the test expects the whole object. */
+function expectedObject(result: Admission): JsonObject {
+  if (!result.original || !result.object) return {};
+  return isChanged(result) ? { object: result.object } : { unchanged: true };
 }
 
-function hasLostField(before: Json | undefined, after: Json | undefined): boolean {
-  if (isList(before) && isList(after)) return after.some((item: Json, index) => hasLostField(before[index], item));
-  if (!isObject(before) || !isObject(after)) return false;
-  return Object.entries(before).some(([key, value]) => !Object.hasOwn(after, key) || hasLostField(value, after[key]));
-}
-
-/** The members of an object that are not in another one; lists are whole. */
-function changedMembers(before: Json | undefined, after: Json): Json | undefined {
-  if (!isObject(before) || !isObject(after))
-    return before !== undefined && stringifyJson(before) === stringifyJson(after) ? undefined : after;
-  const changed = Object.entries(after).flatMap(([key, value]): [string, Json][] => {
-    const part = changedMembers(own(before, key), value);
-    return part === undefined ? [] : [[key, part]];
-  });
-  return changed.length === 0 ? undefined : Object.fromEntries(changed);
+function isChanged({ object, mutated }: Admission): boolean {
+  return object !== undefined && (mutated?.patch.length ?? 0) > 0;
 }
 
 /** A rule that fits only this question. */

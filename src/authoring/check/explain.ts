@@ -8,6 +8,7 @@ import { InputError } from '#engine/diagnostics';
 import { assumptionNote } from './judge/assumed-namespace.ts';
 import type { JudgedRequest } from './judge/context.ts';
 import { type JudgePolicies, judgeFor, judgeWithRequests, setupFor } from './judge/judge.ts';
+import { notingUnknownLabels } from './judge/unknown-labels.ts';
 import { compareReplay, comparisonLines, type Replay } from './replay.ts';
 import { createErrorNote } from './reports/error-note.ts';
 import { answerLines } from './reports/explained-answer.ts';
@@ -50,9 +51,10 @@ export async function explainObjects(
 
   const engine = explainerOf(policies.compiled);
   const judge = judgeFor(await setupFor(targets, policies), io.err, { engine, findsExcepted: true });
-  const tell = ({ answer, dependent, isRestart }: JudgedRequest): Story => {
+  const tell = ({ answer, dependent, isRestart, unknownNamespace }: JudgedRequest): Story => {
     const admission = answer.kind === 'undecided' ? undefined : answer;
-    const applications = admission ? notingOtherClusters(storyOf(engine, admission), policies.documents ?? []) : [];
+    const story = admission ? notingOtherClusters(storyOf(engine, admission), policies.documents ?? []) : [];
+    const applications = notingUnknownLabels(story, unknownNamespace);
     return { dependent, isRestart, admission, applications };
   };
 

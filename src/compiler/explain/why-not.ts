@@ -10,6 +10,10 @@ export interface Reason {
   /** The field of the policy or binding: `spec.matchConstraints.resourceRules`. Empty when it is none of them. */
   readonly field: string;
   readonly message: string;
+  /** The key of the namespace's label that a selector has tested. */
+  readonly namespaceLabel?: string;
+  /** Set by a caller who does not know that label, so that the policy may apply after all. */
+  readonly isUnknown?: true;
 }
 
 /**
@@ -18,9 +22,9 @@ export interface Reason {
  */
 export function whyNotMatched(resources: MatchResources, subject: MatchSubject, path: string): Reason | undefined {
   const all = { ...resources, excludeResourceRules: [], namespaceSelector: {}, objectSelector: {} };
-  for (const { field, change, message } of stepsOf(resources, subject)) {
+  for (const { field, change, ...reason } of stepsOf(resources, subject)) {
     if (matchRequest(matcherOf({ ...all, ...change }), subject).kind === 'none')
-      return { field: `${path}.${field}`, message };
+      return { field: `${path}.${field}`, ...reason };
   }
   return undefined;
 }
@@ -39,10 +43,9 @@ export function whyNoParams(
   };
 }
 
-interface Step {
+interface Step extends Pick<Reason, 'message' | 'namespaceLabel'> {
   readonly field: keyof MatchResources | `resourceRules.${keyof NamedRule}`;
   readonly change: MatchResources;
-  readonly message: string;
 }
 
 function stepsOf(
@@ -81,22 +84,23 @@ function stepsOf(
       change: { objectSelector: one },
       message: `the labels of the object do not match \`${text}\``,
     })),
-    ...requirementsOf(namespaceSelector).map(([one, text]) => ({
+    ...requirementsOf(namespaceSelector).map(([one, text, namespaceLabel]) => ({
       field: 'namespaceSelector' as const,
       change: { namespaceSelector: one },
       message: `the labels of namespace \`${namespace}\` do not match \`${text}\``,
+      namespaceLabel,
     })),
   ];
 }
 
-/** The requirements of a selector, each as a selector of its own and as kubectl writes it. */
+/** The requirements of a selector, each as a selector of its own, as kubectl writes it, and with its key. */
 function requirementsOf({
   matchLabels = {},
   matchExpressions = [],
-}: LabelSelector = {}): readonly (readonly [LabelSelector, string])[] {
+}: LabelSelector = {}): readonly (readonly [LabelSelector, string, string])[] {
   return [
     ...Object.entries(matchLabels).map(
-      ([key, value]) => [{ matchLabels: { [key]: value } }, `${key}=${value}`] as const,
+      ([key, value]) => [{ matchLabels: { [key]: value } }, `${key}=${value}`, key] as const,
     ),
     ...matchExpressions.map((one) => {
       const { key, operator, values = [] } = one;
@@ -106,7 +110,7 @@ function requirementsOf({
         Exists: key,
         DoesNotExist: `!${key}`,
       };
-      return [{ matchExpressions: [one] }, texts[operator] ?? key] as const;
+      return [{ matchExpressions: [one] }, texts[operator] ?? key, key] as const;
     }),
   ];
 }

@@ -77,7 +77,7 @@ async function playAndCompare(cluster, requests, hasClusterObjects = true) {
 test.each(examples.map((example) => [example.name, example]))('the example %s', async (name, { cluster, requests }) => {
   const [first] = await playAndCompare(cluster, requests);
   // The first request of an example shows what the policy does. But no text can show that a cluster has no object.
-  expect(first.title).toMatch(name === 'network-policies' ? 'Not checked' : /[Dd]enied|warnings|changed/);
+  expect(first.title).toMatch(name === 'network-policies' ? 'Allowed' : /[Dd]enied|warnings|changed/);
 });
 
 test.each(Object.entries(SITUATIONS))('%s', async (_, { title, supply, cluster, ...request }) => {

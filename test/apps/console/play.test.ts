@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { RequestView } from '#apps/console/answer.ts';
 import { decodeFragment, encodeFragment } from '#apps/console/link.ts';
+import { bringBack, replaceTexts } from '#apps/console/page/draft.ts';
 import { FIRST_SITUATION } from '#apps/console/page/first-situation.ts';
+import { answerTitle } from '#apps/console/page/verdicts.ts';
 import { createPlayer } from '#apps/console/play.ts';
 import type { FleetSituation } from '#apps/console/situation.ts';
 import { diffLines } from '#authoring/output/diff-lines.ts';
@@ -237,6 +239,60 @@ test.each<[rule: string, changes: Partial<FleetSituation>]>([
 
   const idle = changes.cluster?.replace('resources: [pods]', 'resources: [services]');
   expect(await runSaved(situation, idle)).toMatchObject({ code: 1, out: expect.stringContaining('1 failed') });
+});
+
+test('a saved test fails when the patch gains a field', async () => {
+  const adding = (more) =>
+    patching(`op: "add", path: "/spec/containers/-", value: {"name": dyn("b"), "image": dyn("b")${more}}`);
+  const privileged = adding(', "securityContext": dyn({"privileged": true})');
+  expect(await runSaved({ cluster: adding(''), object: POD }, privileged)).toMatchObject({ code: 1 });
+});
+
+test('an update sends the object as it is written, also if the old one is from a cluster', async () => {
+  const cluster = validating({ rule: PODS, spec: validation('has(object.metadata.labels)') });
+  const stored = (more) => POD.replace('{name: web}', `{name: web, uid: u${more}}`);
+  const update = { operation: 'UPDATE', object: stored(''), oldObject: stored(', labels: {team: a}') };
+  expect((await decided({ cluster, ...update })).allowed).toBe(false);
+});
+
+test.each([
+  ['an empty cluster', { cluster: '' }, 'No policy'],
+  [
+    'a policy of Kyverno',
+    { cluster: '{apiVersion: kyverno.io/v1, kind: ClusterPolicy, metadata: {name: p}}' },
+    'No policy',
+  ],
+  [
+    'a Kustomization',
+    { object: '{apiVersion: kustomize.config.k8s.io/v1beta1, kind: Kustomization, resources: [a]}' },
+    'Skipped',
+  ],
+  ['an object that no rule covers', { object: POD }, 'No policy applies'],
+])('%s is not green', async (_, changes, title) => {
+  expect(answerTitle((await play(changes)).answer)).toEqual({ title, tone: 'none' });
+});
+
+test('a version before 1.30 has an answer', async () => {
+  expect((await decided({ kubernetes: '1.25' })).allowed).toBe(false);
+});
+
+test.each([
+  ['a colon without a space', 'replicas: 1', 'replicas:1'],
+  ['a key without a colon', 'containers:', 'containers'],
+])('%s is within the mark, whose help points above it', async (_, right, wrong) => {
+  const object = FIRST_SITUATION.object.replace(right, wrong);
+  const [{ from, to, help }] = (await play({ object })).problems;
+  expect([object.slice(from, to), help]).toEqual([expect.stringContaining(wrong), expect.stringContaining('above')]);
+});
+
+test('each version of own texts comes back in turn', () => {
+  const texts = (cluster) => ({ ...FIRST_SITUATION, cluster });
+  const chosen = replaceTexts({ situation: texts('mine'), isOwn: true, replaced: [] }, texts('example'));
+  const another = replaceTexts({ ...chosen, situation: texts('edited'), isOwn: true }, texts('another'));
+
+  const once = bringBack(another);
+  const shown = [once, bringBack(once), bringBack(bringBack(once))].map(({ situation }) => situation.cluster);
+  expect(shown).toEqual(['edited', 'mine', 'edited']);
 });
 
 test('a saved test passes in a cluster that the binding does not select', async () => {

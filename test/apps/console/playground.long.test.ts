@@ -268,18 +268,47 @@ describe.skipIf(!browserPath)('the playground', () => {
     await page.getByRole('alert').getByText('kubectl get namespace shop').waitFor();
   });
 
-  it('brings back what an example has replaced, and says if the examples cannot be loaded', async () => {
+  it('brings back what an example, a reload or a link has replaced, and says if the examples cannot be loaded', async () => {
     const page = await open();
     const editor = page.getByRole('textbox', { name: 'The object, as YAML' });
     await editor.fill('kind: Mine');
     await page.getByRole('button', { name: 'Examples' }).click();
     await page.getByRole('button', { name: /^latest-tag/ }).click();
+    await editor.getByText('Mine').waitFor({ state: 'detached' });
+    await page.waitForFunction(() => sessionStorage.getItem('postern-playground-draft').includes('latest-tag'));
+    await page.reload();
+    await page.getByRole('button', { name: 'Bring them back' }).click();
+    await editor.getByText('Mine').waitFor();
+
+    await page.waitForFunction(() => !sessionStorage.getItem('postern-playground-draft').includes('latest-tag'));
+    await page.goto('about:blank');
+    await page.goto(`${server.url}#${await encodeFragment({ object: POD })}`);
     await page.getByRole('button', { name: 'Bring them back' }).click();
     await editor.getByText('Mine').waitFor();
 
     await page.context().setOffline(true);
     await page.getByRole('button', { name: 'Examples' }).click();
     await page.getByRole('alert').getByText('could not be loaded').waitFor();
+  });
+
+  it('works while site data is blocked, and says if a script cannot be loaded', async () => {
+    const context = await browser.newContext();
+    await context.addInitScript(() => {
+      for (const name of ['localStorage', 'sessionStorage'])
+        Object.defineProperty(window, name, {
+          get: () => {
+            throw new DOMException('blocked', 'SecurityError');
+          },
+        });
+    });
+    const page = await context.newPage();
+    await page.goto(server.url);
+    await page.getByRole('status').getByText('Denied').waitFor();
+
+    await context.setOffline(true);
+    await page.getByRole('combobox', { name: 'Kubernetes' }).selectOption('1.38');
+    await page.getByRole('alert').getByText('a reload loses them').waitFor();
+    await page.getByText('A part of this page could not be loaded').waitFor();
   });
 
   it('shows the field for the cluster while that has an error', async () => {

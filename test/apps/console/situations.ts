@@ -56,6 +56,17 @@ export const SITUATIONS = {
     title: 'Not checked',
     supply: GET_NAMESPACE,
   },
+  'a compliant object under such a selector': {
+    cluster: IN_PROD,
+    object: textOf({ ...POD, spec: { containers: CONTAINERS } }),
+    title: 'The labels of its namespace are unknown',
+    supply: GET_NAMESPACE,
+  },
+  'a namespace that the selector does not match': {
+    cluster: IN_PROD,
+    object: textOf(namespace({ env: 'dev' }), POD),
+    title: 'No policy applies',
+  },
   'a label of an unknown namespace': {
     cluster: READS_ENV,
     object: textOf(POD),
@@ -96,7 +107,7 @@ export const SITUATIONS = {
     operation: 'UPDATE',
     oldObject: textOf(workload('Deployment', { hostNetwork: true }, { replicas: 3 })),
     object: textOf(workload('Deployment', { hostNetwork: true }, { replicas: 1 })),
-    title: 'Allowed',
+    title: 'No policy applies',
   },
   'a param without a namespace': {
     cluster: textOf(WITH_PARAM, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'limits' } }),

@@ -15,7 +15,7 @@ import type {
 } from '../answer.ts';
 import type { PartReader } from '../editor/annotations.ts';
 import { CopyableText } from './copyable-text.tsx';
-import { answerTitle, verdictOf, worstFirst } from './verdicts.ts';
+import { answerTitle, objectVerdict, worstFirst } from './verdicts.ts';
 import { Step } from './words.tsx';
 
 interface AnswerProps {
@@ -29,6 +29,11 @@ interface AnswerProps {
   readonly onTry: (request: NonNullable<RequestView['fields']>) => void;
 }
 
+const NO_POLICY =
+  'Cluster has no ValidatingAdmissionPolicy or MutatingAdmissionPolicy. Paste one, or choose an example.';
+const ONLY_FOREIGN =
+  'postern does not run policies of Kyverno or Gatekeeper as they are. Convert them with `postern import`, and paste its output into Cluster.';
+
 export function AnswerPane({ answer, isOutdated, milliseconds, ...actions }: AnswerProps) {
   const { title, tone } = answerTitle(answer);
   const objects = answer.kind === 'judged' ? worstFirst(answer.objects) : [];
@@ -41,6 +46,11 @@ export function AnswerPane({ answer, isOutdated, milliseconds, ...actions }: Ans
       </div>
       {answer.kind === 'faulty' && (
         <p class="hint">Correct the errors below the editors to see what the cluster answers.</p>
+      )}
+      {answer.kind === 'no-policy' && (
+        <p class="hint">
+          <Step text={answer.isForeign ? ONLY_FOREIGN : NO_POLICY} />
+        </p>
       )}
       {answer.kind === 'failed' && <p class="hint">{answer.message}</p>}
       {objects.map((object, index) =>
@@ -61,7 +71,7 @@ function OneOfMany({
   isOpen,
   ...actions
 }: { readonly object: ObjectAnswer; readonly isOpen: boolean } & Actions) {
-  const { title, tone } = verdictOf(object.result);
+  const { title, tone } = objectVerdict(object);
   return (
     <details class="policy" open={isOpen}>
       <summary>
@@ -134,9 +144,7 @@ function OwnRequest({ request, ...actions }: { readonly request: RequestView } &
       )}
       <section>
         <h3>Policies</h3>
-        {policies.length === 0 && (
-          <p class="hint">No policy has answered. If Cluster has none, paste one, or choose an example.</p>
-        )}
+        {policies.length === 0 && <p class="hint">No policy has answered.</p>}
         {policies.map((policy) => (
           <Policy key={`${policy.kind} ${policy.name}`} policy={policy} {...actions} />
         ))}
@@ -201,6 +209,7 @@ const EFFECTS: Readonly<Record<PolicyEffect, readonly [word: string, tone: strin
   audits: ['audits', 'warn'],
   changes: ['changes', 'info'],
   passes: ['passes', 'good'],
+  'may-apply': ['may apply', 'warn'],
   unmatched: ['not applied', 'none'],
 };
 

@@ -1,6 +1,7 @@
 /** The engine as the page sees it: questions to a worker. */
 import type { PartView, Played, SavedTest } from '../answer.ts';
 import type { EngineReply, Question } from '../engine.ts';
+import { LoadFailure } from '../late.ts';
 import type { FleetSituation } from '../situation.ts';
 
 export interface EngineClient {
@@ -13,6 +14,7 @@ export interface EngineClient {
 /** `onAnswer` also gets the milliseconds that the answer took. */
 export function startEngine(onAnswer: (played: Played, milliseconds: number) => void): EngineClient {
   const worker = new Worker(new URL('engine.js', import.meta.url), { type: 'module' });
+  const failure = new Promise<never>((_, reject) => worker.addEventListener('error', () => reject(new LoadFailure())));
   const ask = <K extends keyof EngineReply>(
     question: Extract<Question, { readonly kind: K }>,
   ): Promise<EngineReply[K]> =>
@@ -20,6 +22,7 @@ export function startEngine(onAnswer: (played: Played, milliseconds: number) => 
       const { port1, port2 } = new MessageChannel();
       port1.onmessage = ({ data }) => ('error' in data ? reject(new Error(data.error)) : resolve(data.value));
       worker.postMessage(question, [port2]);
+      failure.catch(reject);
     });
   let isBusy = false;
   let next: FleetSituation | undefined;

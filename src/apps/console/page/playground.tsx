@@ -1,16 +1,16 @@
 /** The playground: what the cluster has, a request, and the answer to it. */
 import { render } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { KNOWN_VERSIONS } from '#engine/kubernetes';
+import { SUPPORTED_VERSIONS } from '#engine/kubernetes';
 import type { DocumentRange, ExpressionView, ObjectAnswer, Played, PlaygroundAnswer, SavedTest } from '../answer.ts';
 import { encodeFragment } from '../link.ts';
 import type { DocumentName, FleetSituation } from '../situation.ts';
 import { AnswerPane } from './answer-pane.tsx';
 import { copyText } from './copyable-text.tsx';
+import { bringBack, type Draft, replaceTexts } from './draft.ts';
 import { EditorPane } from './editor-pane.tsx';
 import { startEngine } from './engine-client.ts';
 import { type Example, type ExampleRequest, Examples } from './examples.tsx';
-import { FIRST_SITUATION } from './first-situation.ts';
 import { keepDraft, type Opening, readOpening } from './opening.ts';
 import { followSiteTheme, ICON_URL, MANUAL_URL } from './site.ts';
 import { answerTitle, worstFirst } from './verdicts.ts';
@@ -27,11 +27,13 @@ interface Answered {
 }
 
 const DAMAGED_LINK = 'The link is damaged, perhaps cut short, so this page is empty. Ask for the link again.';
+const NOT_KEPT = 'This browser does not let the page store your texts, so a reload loses them. "Copy link" keeps them.';
 const OLD_ANSWER = { title: 'Old answer', tone: 'none' };
 
 function Playground({ first, isLinkDamaged }: Opening) {
   const [notice, setNotice] = useState(isLinkDamaged ? DAMAGED_LINK : undefined);
-  const [situation, setSituation] = useState(first);
+  const [draft, setDraft] = useState(first);
+  const { situation, replaced } = draft;
   const [answered, setAnswered] = useState<Answered>();
   // While a text has errors, the last answer stays.
   const [lastAnswer, setLastAnswer] = useState<PlaygroundAnswer>();
@@ -41,11 +43,6 @@ function Playground({ first, isLinkDamaged }: Opening) {
   const shown = situation.operation === 'UPDATE' ? version : 'object';
   const [selected, setSelected] = useState<DocumentRange>();
   const [requests, setRequests] = useState<readonly ExampleRequest[]>([]);
-  // What somebody has written stays at hand after an example or a Pod has taken its place.
-  const [isEdited, setEdited] = useState(
-    first.cluster !== FIRST_SITUATION.cluster || first.object !== FIRST_SITUATION.object,
-  );
-  const [replaced, setReplaced] = useState<FleetSituation>();
   const engine = useMemo(
     () =>
       startEngine((played, milliseconds) => {
@@ -56,30 +53,23 @@ function Playground({ first, isLinkDamaged }: Opening) {
   );
   useEffect(() => {
     engine.play(situation);
-    if (situation === first) return;
-    keepDraft(situation);
-    setNotice(undefined);
+    if (draft === first) return;
+    setNotice(keepDraft(draft) ? undefined : NOT_KEPT);
     // The address would no longer say what is in the page.
     if (location.hash !== '') history.replaceState(null, '', location.pathname);
-  }, [situation]);
+  }, [draft]);
 
-  const change = (changes: Partial<FleetSituation>): void => setSituation((before) => ({ ...before, ...changes }));
-  const edit = (document: DocumentName, text: string): void => {
-    setEdited(true);
-    change({ [document]: text });
-  };
+  const change = (changes: Partial<FleetSituation>): void =>
+    setDraft((before) => ({ ...before, situation: { ...before.situation, ...changes } }));
+  const edit = (document: DocumentName, text: string): void =>
+    setDraft((before) => ({ ...before, situation: { ...before.situation, [document]: text }, isOwn: true }));
   /** Changes texts that editors show. */
-  const replace = (changes: Partial<FleetSituation>): void => {
-    if (isEdited) setReplaced(situation);
-    setEdited(false);
-    change(changes);
+  const showTexts = (next: (before: Draft) => Draft): void => {
+    setDraft(next);
     setRevision((before) => before + 1);
   };
-  const restore = (earlier: FleetSituation): void => {
-    replace(earlier);
-    if (!isEdited) setReplaced(undefined);
-    setEdited(true);
-  };
+  const replace = (changes: Partial<FleetSituation>): void =>
+    showTexts((before) => replaceTexts(before, { ...before.situation, ...changes }));
   const tryRequest = ({ name: _, ...request }: ExampleRequest): void => replace(request);
   const choose = ({ name, cluster, requests: given }: Example): void => {
     setRequests(given);
@@ -110,10 +100,11 @@ function Playground({ first, isLinkDamaged }: Opening) {
             <Step text={notice} />
           </p>
         )}
-        {replaced && (
+        {replaced.length > 0 && (
           <p class="notice">
-            Your own texts were replaced.
-            <button type="button" class="link" onClick={() => restore(replaced)}>
+            Your own texts were replaced
+            {replaced.length > 1 && `, in ${replaced.length} versions that come back in turn`}.
+            <button type="button" class="link" onClick={() => showTexts(bringBack)}>
               Bring them back
             </button>
           </p>
@@ -244,7 +235,7 @@ function Header({ situation, onChange, onChoose, onNotice, readTest }: HeaderPro
             onChange({ kubernetes: currentTarget.value as FleetSituation['kubernetes'] })
           }
         >
-          {KNOWN_VERSIONS.toReversed().map((version) => (
+          {SUPPORTED_VERSIONS.toReversed().map((version) => (
             <option key={version}>{version}</option>
           ))}
         </select>

@@ -9,6 +9,10 @@ export const MANUAL_URL = document.querySelector<HTMLLinkElement>('link[rel="hel
 
 /** Follows the site's switch for dark mode, which VitePress keeps under this key. */
 export function followSiteTheme(): void {
-  const theme = localStorage.getItem('vitepress-theme-appearance');
-  if (theme === 'dark' || theme === 'light') document.documentElement.style.colorScheme = theme;
+  try {
+    const theme = localStorage.getItem('vitepress-theme-appearance');
+    if (theme === 'dark' || theme === 'light') document.documentElement.style.colorScheme = theme;
+  } catch {
+    // Site data is blocked, so the site has kept no choice either.
+  }
 }

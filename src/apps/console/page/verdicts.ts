@@ -14,24 +14,38 @@ const REFUSED: Verdict = { title: 'Refused before admission', tone: 'bad' };
 const UNDECIDED: Verdict = { title: 'Cannot decide', tone: 'warn' };
 const NOT_CHECKED: Verdict = { title: 'Not checked', tone: 'warn' };
 const WARNED: Verdict = { title: 'Allowed, with warnings', tone: 'warn' };
+const SKIPPED: Verdict = { title: 'Skipped', tone: 'none' };
+const UNMATCHED: Verdict = { title: 'No policy applies', tone: 'none' };
+const LABELS_UNKNOWN: Verdict = { title: 'The labels of its namespace are unknown', tone: 'warn' };
 
 /** The verdict of a whole answer is that of its worst object. */
 export function answerTitle(answer: PlaygroundAnswer): Verdict {
   if (answer.kind === 'failed') return UNDECIDED;
+  if (answer.kind === 'no-policy') return { title: 'No policy', tone: 'none' };
   const [worst] = answer.kind === 'judged' ? worstFirst(answer.objects) : [];
-  return worst ? verdictOf(worst.result) : { title: 'No answer yet', tone: 'none' };
+  return worst ? objectVerdict(worst) : { title: 'No answer yet', tone: 'none' };
 }
 
 export function worstFirst(objects: readonly ObjectAnswer[]): readonly ObjectAnswer[] {
-  const rank = ({ result }: ObjectAnswer): number => {
-    const verdict = verdictOf(result);
+  const rank = (object: ObjectAnswer): number => {
+    const verdict = objectVerdict(object);
     // Within a tone, a plain warning or admission says least.
     return 2 * TONES.indexOf(verdict.tone) + Number(verdict === WARNED || verdict.title === 'Allowed');
   };
   return objects.toSorted((first, second) => rank(first) - rank(second));
 }
 
+/** It is green only if a policy has judged the object, or something that a controller would create for it. */
+export function objectVerdict({ result, requests }: ObjectAnswer): Verdict {
+  const verdict = verdictOf(result);
+  const effects = requests.flatMap(({ policies }) => policies.map(({ effect }) => effect));
+  if (verdict.tone !== 'good' || effects.some((effect) => effect !== 'unmatched' && effect !== 'may-apply'))
+    return verdict;
+  return effects.includes('may-apply') ? LABELS_UNKNOWN : UNMATCHED;
+}
+
 export function verdictOf(result: ObjectResult): Verdict {
+  if (isSkipped(result) && result.severity === 'harmless') return SKIPPED;
   if (isSkipped(result)) return result.severity === 'invalid' ? REFUSED : NOT_CHECKED;
 
   switch (result.result) {

@@ -10,6 +10,7 @@ import type { Engine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
 import type { ObjectFinding } from '../results.ts';
 import type { Targets } from '../targets.ts';
+import type { UnknownNamespace } from './fact-trial.ts';
 import type { FindExcepted } from './imported-exceptions.ts';
 import type { FactAdvice, MissingFacts } from './missing-facts.ts';
 import type { AdmitPartly } from './not-checked.ts';
@@ -40,6 +41,8 @@ export interface JudgedRequest {
   readonly findings: readonly ObjectFinding[];
   /** The checks that depend on a fact which the files lack. Each has one of the `findings`. */
   readonly open: readonly OpenCheck[];
+  /** Set if the request's namespace can have labels that the files lack. */
+  readonly unknownNamespace: UnknownNamespace | undefined;
   /** Set if a controller would send the request. It is the kind of its object, such as `Pod`. */
   readonly dependent: string | undefined;
   /** Set for the restart of a stored workload. That is reported only if it has a new finding or a patch. */
@@ -51,6 +54,8 @@ export interface JudgedRequest {
 export type Watch = (request: JudgedRequest) => void;
 
 export interface JudgeContext {
+  /** Says what the files lack of a namespace. Absent if the facts are those of a cluster. */
+  readonly findUnknownNamespace: ((name: string) => UnknownNamespace | undefined) | undefined;
   readonly engine: Engine;
   /** Gets each request of the object that is being judged. */
   readonly watch?: Watch | undefined;

@@ -94,7 +94,15 @@ export async function evaluateAsGiven(
   try {
     const submission = submit(description, context.kinds);
     const { result, open, ...answer } = await evaluateSubmission(submission, origin, dependentFields, context);
-    context.watch?.({ description, submission, answer: result, findings: answer.findings, open, dependent });
+    context.watch?.({
+      description,
+      submission,
+      answer: result,
+      findings: answer.findings,
+      open,
+      unknownNamespace: context.findUnknownNamespace?.(namespaceOfRequest(submission.request)),
+      dependent,
+    });
     return answer;
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;

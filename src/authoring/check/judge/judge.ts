@@ -21,7 +21,7 @@ import {
 } from '#authoring/simulate';
 import type { PolicyDocument } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
-import { editAt, type JsonObject, stringAt } from '#engine/values';
+import { editAt, type JsonObject, once, stringAt } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/admission';
 import type { FactSource, Snapshot } from '#runtime/facts';
 import {
@@ -40,7 +40,7 @@ import { type JudgeContext, type JudgedRequest, type JudgeOptions, quiet, type W
 import { clusterBeforeHook, withHookWarnings } from './early-hooks.ts';
 import { exceptedFinder } from './imported-exceptions.ts';
 import { judgeObject } from './judge-object.ts';
-import { COMMAND_ADVICE, type FileFacts, knownFacts } from './missing-facts.ts';
+import { COMMAND_ADVICE, type FileFacts, knownFacts, unknownFactsOf } from './missing-facts.ts';
 import { partialAdmitter } from './not-checked.ts';
 import { isReadByPolicies } from './read-by-policies.ts';
 import type { CheckSurroundings } from './surroundings.ts';
@@ -115,9 +115,11 @@ export function judgeFor(setup: Setup, note: (text: string) => void, options: Ju
   const factsOfFiles = (snapshot: Snapshot): FactSource =>
     missingFacts ? knownFacts(filesWith(snapshot)) : filesWith(snapshot).assumed;
   const files = facts ? undefined : filesWith(simulation.snapshot);
+  const unknownFacts = files && once(() => unknownFactsOf(files));
 
   const context: JudgeContext = {
     engine,
+    findUnknownNamespace: unknownFacts && ((name) => unknownFacts()(name).namespace),
     withoutDetails,
     kinds: { ...simulation.kinds, onUnknownField: options.onUnknownField ?? onUnknownField },
     facts: facts ? withImages(facts) : factsOfFiles(simulation.snapshot),

@@ -18,16 +18,17 @@ export function answerLines(given: ObjectResult, requests: readonly Applied[], i
   const result = separateExcepted(given);
   if (isSkipped(result)) return [formatTitle(result, io), `${INDENT}${oneLine(result.reason)}`];
 
-  const details = [...(result.notes ?? []).map(oneLine), ...requests.flatMap((request) => patchesOf(request, io))];
+  const applications = requests.flatMap((request) => request.applications);
+  const isUnjudged = result.result === 'allowed' && applications.every(({ reason }) => reason !== undefined);
+  const details = [
+    ...(isUnjudged && !result.excepted ? ['no policy is known to apply to it'] : []),
+    ...(result.notes ?? []).map(oneLine),
+    ...requests.flatMap((request) => patchesOf(request, io)),
+  ];
   const objecting = new Set(findingsAndExcepted(result).map(({ policy }) => policy));
-  const others = [
-    ...groupBy(
-      requests.flatMap(({ applications }) => applications),
-      ({ policy }) => policy,
-    ),
-  ]
-    .filter(([policy, applications]) => !objecting.has(policy) && !applications.some(hasEffect))
-    .flatMap(([policy, applications]) => otherPolicyLines(policy, applications));
+  const others = [...groupBy(applications, ({ policy }) => policy)]
+    .filter(([policy, ofPolicy]) => !objecting.has(policy) && !ofPolicy.some(hasEffect))
+    .flatMap(([policy, ofPolicy]) => otherPolicyLines(policy, ofPolicy));
 
   return [
     findingsText(result, io).trimEnd() || formatTitle(result, io),
@@ -52,12 +53,16 @@ function patchesOf({ dependent, isRestart, applications }: Applied, io: Io): rea
 
 /** Says in one sentence that a policy has passed, or else why it does not apply. */
 function otherPolicyLines(policy: string, applications: readonly Application[]): readonly string[] {
-  const reasons = applications.flatMap(({ reason }) => reason ?? []);
-  const outcome =
-    reasons.length < applications.length ? 'has no objection' : `does not apply: ${tellingReasons(reasons)}`;
-
-  const [first, ...more] = wrap(oneLine(`${policy} ${outcome}`), COLUMNS - 4);
+  const [first, ...more] = wrap(oneLine(`${policy} ${outcomeOf(applications)}`), COLUMNS - 4);
   return [`  ${first}`, ...more.map((line) => `    ${line}`)];
+}
+
+function outcomeOf(applications: readonly Application[]): string {
+  const reasons = applications.flatMap(({ reason }) => reason ?? []);
+  if (reasons.length < applications.length) return 'has no objection';
+
+  const unknown = reasons.find(({ isUnknown }) => isUnknown);
+  return unknown ? `may apply: ${unknown.message}` : `does not apply: ${tellingReasons(reasons)}`;
 }
 
 /** That no rule covers a Deployment says nothing about a policy for its Pods, so any other reason counts more. */

@@ -14,10 +14,10 @@ import {
   splitDocuments,
 } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { isList, isObject, type Json, type JsonObject, objectAt, once, stringAt } from '#engine/values';
 import { type FileLine, isSkipped, type ObjectToJudge, type SkippedInput, skipped } from '../results.ts';
-import { CANNOT_RENDER, isToolSettings, isToolTemplate, YTT_VALUE } from './other-tools.ts';
+import { isBuiltin, isMeantForApi, isToolSettings, NO_OBJECT } from './foreign-documents.ts';
+import { CANNOT_RENDER, isToolTemplate, YTT_VALUE } from './other-tools.ts';
 import { cachingLineReader, lineInSource, type ReadLines, withTemplateLines } from './pod-template-lines.ts';
 
 /** Where a rendered object is written. `document` is its text, and `object` is null if that cannot be read. */
@@ -34,7 +34,6 @@ export interface TextInput {
   readonly placeOf?: PlaceFinder;
 }
 
-const NO_OBJECT = 'not a Kubernetes object';
 const JOINED = 'the next object replaces it: put `---` between them';
 
 /**
@@ -128,10 +127,6 @@ function looksLikeObject(text: string): boolean {
   return [...text.matchAll(/\bkind["']?\s*:\s*["']?(\w+)/g)].some(([, kind]) => isBuiltin(kind));
 }
 
-function isBuiltin(kind: string | undefined): boolean {
-  return BUILTIN_RESOURCES.some((resource) => resource.kind === kind);
-}
-
 /**
  * Whether a document seems to be a chart's values. Many of those have a setting such as `kind: DaemonSet`, and would
  * pass for an object.
@@ -165,14 +160,10 @@ function classifyDocument(value: Json, place: FileLine, { origin }: TextInput): 
   if (origin === 'discovered' && (isToolSettings(value) || looksLikeValues(value, place.file)))
     return skipped('harmless', NO_OBJECT, place);
 
+  if (!isMeantForApi(value)) return skipped('harmless', NO_OBJECT, place);
+
   const apiVersion = stringAt(value, 'apiVersion');
   const kind = stringAt(value, 'kind');
-  // The configuration files of many tools have a kind too.
-  const has = (field: string): boolean => Object.hasOwn(value, field);
-  const hasMetadataAndMore = has('metadata') && ['apiVersion', 'kind', 'spec'].some(has);
-  const isMeantForApi = hasMetadataAndMore || (apiVersion !== '' && has('spec')) || isBuiltin(kind);
-  if (!isMeantForApi) return skipped('harmless', NO_OBJECT, place);
-
   if (apiVersion !== '' && kind !== '') return { object: value, place };
   return skipped('invalid', `the object has no \`${kind === '' ? 'kind' : 'apiVersion'}\``, place);
 }

@@ -1,31 +1,11 @@
 /**
- * Recognises the files of tools other than kubectl, kustomize and Helm: their settings, which are never applied to a
- * cluster, and their templates, which postern cannot render.
+ * Recognises the files of tools other than kubectl, kustomize and Helm whose templates postern cannot render.
  */
 import { basename, extname } from 'node:path';
 import { readText } from '#authoring/files';
 import { type Io, someOf } from '#authoring/output';
-import { groupBy, type Json, type JsonObject, objectsAt, stringAt } from '#engine/values';
+import { groupBy, type Json, objectsAt, stringAt } from '#engine/values';
 import { type SkippedInput, skipped } from '../results.ts';
-
-/** The API groups of tools whose settings look like Kubernetes objects. */
-const SETTINGS_GROUPS: readonly string[] = [
-  'backstage.io',
-  'scaffolder.backstage.io',
-  'chainsaw.kyverno.io',
-  'cli.kyverno.io',
-  'ctlptl.dev',
-  'deploy.cloud.google.com',
-  'eksctl.io',
-  'k3d.io',
-  'kind.x-k8s.io',
-  'kpt.dev',
-  'kustomize.config.k8s.io',
-  'kuttl.dev',
-  'score.dev',
-  'scorecard.operatorframework.io',
-  'skaffold',
-];
 
 /** Jsonnet, CUE, Terraform, and text templates such as `web.yaml.j2`. */
 export const TEMPLATE_FILE_NAMES =
@@ -45,14 +25,6 @@ const NO_MANIFESTS = /\.md\.\w+$|Chart\.yaml\.\w+$|cue\.mod/;
 export const YTT_VALUE = /^ *\w+: #@ /m;
 
 export const CANNOT_RENDER = 'postern cannot render this; pipe the output of its tool into `postern check -`';
-
-/** Whether a document only looks like a Kubernetes object, and is a tool's settings or part of an operator's bundle. */
-export function isToolSettings(document: JsonObject): boolean {
-  const [group = ''] = stringAt(document, 'apiVersion').split('/');
-  // The Operator Framework's bundles have this word in place of a namespace.
-  const isOfBundle = group === 'operators.coreos.com' && stringAt(document, 'metadata', 'namespace') === 'placeholder';
-  return SETTINGS_GROUPS.includes(group) || isOfBundle;
-}
 
 /**
  * Whether a tool makes or changes other objects from this document: an OpenShift Template, a HelmChart of k3s, a

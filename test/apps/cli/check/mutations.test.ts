@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { COMPARISON_REPORTS, comparePolicySets } from '#authoring/check';
 import { reportCopy } from '#authoring/check/results.ts';
-import { add, compile, patching } from '../../../support/fixtures/manifests.ts';
+import { add, compile, inEnv, patching } from '../../../support/fixtures/manifests.ts';
 import {
   apply,
   jsonPatch,
@@ -69,6 +69,17 @@ it('--explain begins with the patches, gives each other policy a line, and trace
     '  maps does not apply: no rule covers `jobs` of `batch/v1`; no rule covers `pods` of `v1`',
   ]);
   expect(trace.match(/^\w+ (changes|has|does) .*/gm)).toEqual(['host changes the object']);
+});
+
+it('--explain does not say that a selector misses labels which no file has', async () => {
+  const items = patching('host', add('/spec/dnsPolicy', 'object.spec.dnsPolicy'), {
+    resources: ['pods'],
+    ...inEnv('prod'),
+  });
+  const { out } = await check(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }), [POD], '--explain');
+
+  expect(out).toContain('no policy is known to apply to it');
+  expect(out).toContain('host may apply: the label `env` of the namespace is unknown, because no file has');
 });
 
 it('diff shows one row for the objects with the same change, without the patches that stay', async () => {
