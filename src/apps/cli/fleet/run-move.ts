@@ -20,6 +20,7 @@ import type { Arguments, Flag } from '../arguments.ts';
 import { FLEET_FLAGS } from '../fleet-flags.ts';
 import { warnOfRollback } from '../migrate/move-warnings.ts';
 import { candidateLines, moveLines } from './move-lines.ts';
+import { patchesAfterRollback } from './patches-stay.ts';
 import {
   clusterLines,
   findRemaining,
@@ -86,6 +87,7 @@ export async function runMove(
   for (const warning of listClusterWarnings(clusters, plan)) io.err(`warning: ${warning}\n`);
 
   if (updatesClusters) await warnOfSuspensions(fleet, intent, io);
+  say(await patchesAfterRollback(fleet, plan));
 
   // Say what remains.
   const updated = clusters.filter(({ failure, delivered }) => failure === undefined || delivered);

@@ -19,6 +19,7 @@ import type { Arguments, Flag } from '../arguments.ts';
 import { durationOf } from '../duration.ts';
 import { readUsableProject } from '../project-flag.ts';
 import { selectorOf } from '../selector-flag.ts';
+import { patchesAfterSuspension } from './patches-stay.ts';
 import { retryAdvice } from './retry-advice.ts';
 
 export const POLICY_FLAGS = {
@@ -54,6 +55,11 @@ export async function suspendOnePolicy(args: SuspendArguments, io: Io): Promise<
 
   const isJson = args.text('output') === 'json';
   io.out(`${isJson ? JSON.stringify(result, null, 2) : resultLines(result, args, io.now()).join('\n')}\n`);
+
+  const isDone = durationMs !== undefined && !result.isUnseen && changed.clusters.some(({ failure }) => !failure);
+  const channels = isDone ? [...clusters.values()].map(({ channel }) => channel) : [];
+  for (const line of await patchesAfterSuspension(fleet, result.policy, channels))
+    (isJson ? io.err : io.out)(`${line}\n`);
   return result.clusters.some(({ failure }) => failure !== undefined) ? 1 : 0;
 }
 

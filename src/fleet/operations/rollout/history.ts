@@ -121,7 +121,12 @@ async function changedPolicies(
  * Maps each policy's name to the JSON of the policy with its bindings, params and exceptions. If a validating and a
  * mutating policy share a name, their texts are joined.
  */
-function policyTexts({ validating, mutating, params, exceptions = [] }: CompiledPolicies): ReadonlyMap<string, string> {
+export function policyTexts({
+  validating,
+  mutating,
+  params,
+  exceptions = [],
+}: CompiledPolicies): ReadonlyMap<string, string> {
   const texts = new Map<string, string>();
 
   for (const policy of allPolicies({ validating, mutating })) {
