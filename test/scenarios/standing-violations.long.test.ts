@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { explainWorkload } from '#apps/cli/pages/explain-workload.ts';
 import { violationCluster } from '#apps/cli/pages/violation-cluster.ts';
-import { openFleet, readCluster } from '#fleet/operations';
+import { openFleet } from '#fleet/operations';
 import { loadProject } from '#fleet/project';
 import { auditKey, encodeViolations, toBytes, violationsKey } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
@@ -263,7 +263,8 @@ it('the console explains only what an audit has', async () => {
 });
 
 it('"Try" gets the version, the view and the namespace of the cluster', async () => {
-  expect(await violationCluster(fleet.project, 'eu', await readCluster(fleet.store, 'eu'), 'shop', io)).toEqual({
+  expect(await violationCluster(fleet, 'eu', 'shop', io)).toEqual({
+    origin: expect.stringContaining('eu has revision 2 of the channel stable'),
     kubernetes: '1.33',
     view: 'eu,env=prod',
     cluster: expect.stringContaining('team: checkout'),

@@ -1,7 +1,6 @@
 /** Describes one policy for the dialog that a click on its name opens. */
 
 import { writeYaml } from '#compiler/manifest';
-import { nativeManifestsOf } from '#compiler/native';
 import {
   type LabelSelector,
   type MatchResources,
@@ -9,7 +8,8 @@ import {
   parseSelector,
   selectorText,
 } from '#engine/kubernetes';
-import { type CompiledPolicy, type CompiledValidatingPolicy, shownCheck } from '#engine/policy';
+import { type CompiledPolicy, shownCheck } from '#engine/policy';
+import { policyManifests } from './view-manifests.ts';
 
 export interface PolicyDetails {
   readonly kind: 'ValidatingAdmissionPolicy' | 'MutatingAdmissionPolicy';
@@ -46,7 +46,7 @@ export function describePolicy(policy: CompiledPolicy): PolicyDetails {
         [shownCheck(policy, index), message ?? expression.source.trim()].filter(Boolean).join(': '),
       );
 
-  const manifests = nativeManifestsOf(isMutating ? policy : withoutHelp(policy));
+  const manifests = policyManifests(policy);
 
   return {
     kind: isMutating ? 'MutatingAdmissionPolicy' : 'ValidatingAdmissionPolicy',
@@ -55,11 +55,6 @@ export function describePolicy(policy: CompiledPolicy): PolicyDetails {
     bindings: policy.bindings.map(describeBinding),
     source: writeYaml(manifests.map((object) => ({ object, comments: [] }))),
   };
-}
-
-/** `nativeManifestsOf` would write `help` into each message, as a native copy needs it. */
-function withoutHelp({ help: _, ...policy }: CompiledValidatingPolicy): CompiledValidatingPolicy {
-  return policy;
 }
 
 function describeBinding(binding: CompiledPolicy['bindings'][number]): BindingDetails {

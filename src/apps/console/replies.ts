@@ -19,12 +19,18 @@ export interface ConfirmedRun extends CommandReply {
 export interface CheckedFleet extends FleetMatrix {
   /** Set if the policy files differ from what is published, or have an error. */
   readonly unpublished?: { readonly summary: string; readonly changes: readonly string[] } | undefined;
+  /** The channel to which a sync publishes. */
+  readonly ownChannel?: string;
   /** Set if a cluster is failing while the function does not answer: what `doctor` says of that. */
   readonly advice?: string | undefined;
 }
 
 /** Why a workload of an audit violates its policies. */
 export interface ExplainedWorkload {
+  /** Says by which revision `results` are judged, and what is suspended. */
+  readonly origin: string;
+  /** The command that a draft needs after a sync, if the cluster follows another channel. */
+  readonly promotion?: string;
   /** RFC 3339. */
   readonly auditedAt: string;
   /** A line for each finding of that audit. */

@@ -5,6 +5,8 @@ export interface FleetSituation {
   readonly kubernetes: (typeof SUPPORTED_VERSIONS)[number];
   /** What the cluster has, as YAML: policies, bindings, params, namespaces, definitions, roles. */
   readonly cluster: string;
+  /** Where `cluster` comes from, if the console has written it. It is shown beside the verdict until that text changes. */
+  readonly origin?: string;
   /** Which cluster of a fleet it is: `prod,env=prod`. Empty for all bindings. */
   readonly view: string;
   /** The manifest of the request, or an AdmissionReview. */

@@ -1,6 +1,5 @@
 /** Exports the operations on a fleet that commands use. The sender imports `for-sender.ts` instead. */
 
-export { loadViewPolicies } from './audit/audit-views.ts';
 export type { ChangeEffect } from './audit/changes.ts';
 export type { Audit } from './audit/document.ts';
 export type { AuditFinding, AuditGap } from './audit/findings.ts';
@@ -44,7 +43,6 @@ export { outageAdvice } from './health/function-checks.ts';
 export { type FleetMatrix, type MatrixCell, type MatrixRow, policyMatrix } from './health/matrix.ts';
 export { type ClusterExemptions, readExemptions } from './health/read-exemptions.ts';
 export { reminders } from './health/reminders.ts';
-export { readServedView } from './health/served-view.ts';
 export { type FleetStatus, fleetStatus } from './health/status.ts';
 export { verifyStore } from './health/verify.ts';
 export {

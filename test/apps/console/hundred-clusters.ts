@@ -110,6 +110,7 @@ export function hundredClustersApi(count = NAMES.length, hasAuditFaults = true) 
     fleet: async () => ({ channels, reminders: [], clusters, healthy }),
     audits: async () => ({ ...standingOf(audits, new Map(), ''), findings: standingRows(audits) }),
     workload: async ({ cluster, name }) => ({
+      origin: `${cluster} has revision 1 of the channel stable.`,
       auditedAt: '2027-01-08T12:00:00Z',
       audited: ['why'],
       results: [],

@@ -1,6 +1,7 @@
 /** Runs a command of the console only if it would still do what its preview showed. */
 import { createHash } from 'node:crypto';
 import type { ConfirmedRun } from '#apps/console';
+import { canConfirm } from '#apps/console/command-steps.ts';
 import { readManifests } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { channelNames, openFleet, outageAdvice } from '#fleet/operations';
@@ -21,7 +22,7 @@ export async function runIfAsShown(
   const inputs = await readInputs(project, io);
   const plan = await preview();
   const digest = createHash('sha256').update(plan.out).digest('hex');
-  if (plan.code !== 0 || digest !== shown) return { ...plan, hasRun: false };
+  if (!canConfirm(plan) || digest !== shown) return { ...plan, hasRun: false };
   // A plan for many clusters takes long, and has read its inputs at its start.
   if (inputs !== (await readInputs(await readProject(), io))) return { ...(await preview()), hasRun: false };
 

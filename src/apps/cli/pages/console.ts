@@ -49,7 +49,7 @@ export const openConsole: Verb = defineVerb({
       if (!isObject(violation)) throw new InputError('the body must be a violation');
       const [project, name] = [await readProject(), stringAt(violation, 'cluster')];
       const cluster = await readCluster(await openProjectStore(project, io), name);
-      return { violation, project, name, cluster, context: contextOf(project, name, cluster) };
+      return { violation, name, context: contextOf(project, name, cluster) };
     };
 
     const server = await servePages(io, portOf(args), {
@@ -57,9 +57,9 @@ export const openConsole: Verb = defineVerb({
       confirm: (asked) => runIfAsShown(stringsAt(asked, 'args'), stringAt(asked, 'shown'), readProject, io),
       fleet: async (probes) => checkFleet(await openPresentFleet(), probes === true, io),
       situation: async (body) => {
-        const { violation, project, name, cluster, context } = await placeOf(body);
+        const { violation, name, context } = await placeOf(body);
         return {
-          ...(await violationCluster(project, name, cluster, stringAt(violation, 'namespace'), io)),
+          ...(await violationCluster(await openPresentFleet(), name, stringAt(violation, 'namespace'), io)),
           ...(await violationRequest(violation, context, io)),
         };
       },
@@ -91,5 +91,10 @@ async function checkFleet(fleet: Fleet, probes: boolean, io: Io): Promise<Checke
 
   const isFailing = matrix.clusters.some(({ state, suspended }) => state === 'failing' && !suspended);
   const advice = isFailing ? await outageAdvice(fleet) : undefined;
-  return { ...matrix, advice, unpublished: await findUnpublished(fleet, matrix, io) };
+  return {
+    ...matrix,
+    advice,
+    ownChannel: fleet.project.channel,
+    unpublished: await findUnpublished(fleet, matrix, io),
+  };
 }

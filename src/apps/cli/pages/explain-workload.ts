@@ -16,32 +16,26 @@ import {
   subjectsOfLine,
   workloadText,
 } from '#authoring/check';
+import { separateExcepted } from '#authoring/check/results.ts';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { DAY_MS, type Json, stringAt } from '#engine/values';
-import {
-  type AuditFinding,
-  contextOf,
-  type Fleet,
-  iso,
-  loadViewPolicies,
-  readAudits,
-  readCluster,
-} from '#fleet/operations';
+import { type AuditFinding, contextOf, type Fleet, iso, readAudits } from '#fleet/operations';
 import { NEVER_PATCHED } from '#fleet/operations/audit/unpatched.ts';
-import { connectionOf } from '#fleet/operations/documents/connection.ts';
+import { type RunningPolicies, readRunningPolicies } from '#fleet/operations/health/enforced-now.ts';
 import { liveCluster } from '../check/targets.ts';
+import { projectDocuments } from './project-documents.ts';
 
 /** A draft is to be edited, and this makes one that is forgotten end soon. */
 const DRAFT_MS = 30 * DAY_MS;
 
 /**
- * `asked` has `cluster`, `kind`, `namespace` and `name`. It uses the policies of the cluster's audit, and the object that the cluster
- * has now. Without that object, it gives what the audit has recorded. Throws `InputError`.
+ * `asked` has `cluster`, `kind`, `namespace` and `name`. It uses the policies and the object that the cluster has
+ * now. Without that object, it gives what the audit has recorded. Throws `InputError`.
  */
 export async function explainWorkload(fleet: Fleet, asked: Json, io: Io): Promise<ExplainedWorkload> {
-  const { store, project, archive } = fleet;
+  const { store, project } = fleet;
   const name = stringAt(asked, 'cluster');
   const [{ audit } = {}] = await readAudits(store, [name], io.now(), () => undefined);
   const findings = (audit?.findings ?? []).filter((one) =>
@@ -50,13 +44,15 @@ export async function explainWorkload(fleet: Fleet, asked: Json, io: Io): Promis
   const [workload] = findings;
   if (!audit || !workload)
     throw new InputError(`the audit of \`${name}\` no longer has this workload: reload the page`);
-  const cluster = await readCluster(store, name);
-  const compiled = await loadViewPolicies(fleet, name, audit.view, cluster ?? {}, connectionOf(name, cluster));
+  const running = await readRunningPolicies(fleet, name);
+  const { cluster, compiled, description } = running;
   const options: ExceptionDraftOptions = {
     expires: iso(io.now() + DRAFT_MS).slice(0, 10),
     owner: new Map(audit.owners).get(workload.namespace),
     view: { cluster: name, now: io.now() },
-    taken: (await archive.policies(audit.view.digest)).exceptions?.map((one) => one.name) ?? [],
+    taken: await takenNames(fleet, running, io),
+    // Several drafts can be open at once, and none knows the others' names.
+    nameSuffix: `${workload.kind}-${workload.name}`,
   };
   const { drafts: liveDrafts, ...live } = await fromCluster(
     workload,
@@ -68,13 +64,26 @@ export async function explainWorkload(fleet: Fleet, asked: Json, io: Io): Promis
     if (!(error instanceof InputError)) throw error;
     return { results: [], trace: '', drafts: [], problem: `The object could not be fetched: ${error.message}` };
   });
-  const drafts = liveDrafts.length > 0 ? liveDrafts : fromAudit(findings, compiled, options);
+  // If the object needs no exception now, the audit's findings are out of date.
+  const isSettled = live.results.length > 0 && live.results.every(hasOnlyExceptedFindings);
+  const drafts = liveDrafts.length > 0 || isSettled ? liveDrafts : fromAudit(findings, compiled, options);
   return {
     ...live,
+    origin: description,
+    ...(cluster.channel !== project.channel && { promotion: `postern promote ${project.channel} ${cluster.channel}` }),
     auditedAt: audit.time,
     audited: findings.map(({ result, policy, message }) => `${result}: ${policy}: ${message}`),
-    draft: drafts.length > 0 ? draftsText(drafts) : '# None can be drafted.\n',
+    draft: drafts.length > 0 ? draftsText(drafts) : `# None ${isSettled ? 'is needed now' : 'can be drafted'}.\n`,
   };
+}
+
+/** The names of the exceptions that the cluster has, that wait for it in its channel, or that are only in the files yet. */
+async function takenNames(fleet: Fleet, { enforced, channel }: RunningPolicies, io: Io): Promise<readonly string[]> {
+  const bundles = await Promise.all(
+    [enforced.view.digest, channel.digest].map((digest) => fleet.archive.policies(digest)),
+  );
+  const written = (await projectDocuments(fleet, io)).filter(({ kind }) => kind === 'Exception');
+  return [...bundles.flatMap(({ exceptions = [] }) => exceptions), ...written].map(({ name }) => name);
 }
 
 /** Throws `InputError`. */
@@ -105,6 +114,10 @@ async function fromCluster(
   const results: ObjectResult[] = [];
   for await (const batch of judgeAll(targets, { compiled }, captured)) results.push(...batch);
   return { results: results.map((result) => reportCopy(result)), trace, drafts: exceptionsOf(drafts, options) };
+}
+
+function hasOnlyExceptedFindings(result: ObjectResult): boolean {
+  return separateExcepted(result).result === 'allowed';
 }
 
 /** An audit does not say which containers fail, so this draft covers all of them. */

@@ -2,14 +2,14 @@
 
 import { relative } from 'node:path';
 import { describePolicy, type PolicyDetails, type WrittenPolicy } from '#apps/console/policy-details.ts';
-import { readManifests } from '#authoring/files';
 import type { Io } from '#authoring/output';
-import { loadManifests, type Manifest } from '#compiler/manifest';
+import type { Manifest } from '#compiler/manifest';
 import { InputError, lineOf } from '#engine/diagnostics';
 import { allPolicies } from '#engine/policy';
 import { type Json, stringAt } from '#engine/values';
-import { type Fleet, fixFor, readCluster, readServedView } from '#fleet/operations';
-import { readChannel } from '#runtime/bundle';
+import { type Fleet, fixFor } from '#fleet/operations';
+import { readRunningPolicies } from '#fleet/operations/health/enforced-now.ts';
+import { projectDocuments } from './project-documents.ts';
 
 /** The annotations of shipped and imported policies that describe them, each with the words to put before it. */
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -27,30 +27,19 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
  */
 export async function readPolicy(fleet: Fleet, asked: Json, io: Io): Promise<readonly PolicyDetails[]> {
   const [clusterName, name] = [stringAt(asked, 'cluster'), stringAt(asked, 'name')];
-  const cluster = await readCluster(fleet.store, clusterName);
-  const { channel } = (cluster && (await readChannel(fleet.store, cluster.channel))) ?? {};
-  if (!cluster || !channel) throw new InputError(`the store has no policies for the cluster ${clusterName}`);
-
-  const { view } = await readServedView(fleet.archive, channel, [clusterName, cluster], fleet.now());
-  const policies = allPolicies(view).filter((policy) => policy.name === name && policy.bindings.length > 0);
+  const { cluster, enforced } = await readRunningPolicies(fleet, clusterName);
+  const policies = allPolicies(enforced.policies).filter(
+    (policy) => policy.name === name && policy.bindings.length > 0,
+  );
   if (policies.length === 0)
     throw new InputError(`${clusterName} does not run ${name} yet: ${await fixFor(fleet, clusterName, cluster)}`);
 
+  // The store has all that the dialog needs, so a project whose files cannot be read only loses the descriptions.
   const documents = await projectDocuments(fleet, io);
   return policies.map(describePolicy).map((details) => {
     const document = documents.find((manifest) => manifest.kind === details.kind && manifest.name === name);
     return { ...details, written: document && describeDocument(document, fleet.project.folder) };
   });
-}
-
-/** The store has all that the dialog needs, so a project whose files cannot be read only loses the descriptions. */
-async function projectDocuments({ project }: Fleet, io: Io): Promise<readonly Manifest[]> {
-  try {
-    return loadManifests(await readManifests(project.policies, { ...io, err: () => undefined })).documents;
-  } catch (error) {
-    if (error instanceof InputError) return [];
-    throw error;
-  }
 }
 
 function describeDocument({ object, span }: Manifest, folder: string): WrittenPolicy {

@@ -1,32 +1,48 @@
-/** The cluster of a violation, for the playground: its version, its view of the policies, and the namespace of the request. */
+/** The cluster of a violation, for the playground: its version, the policies that it enforces now, and the namespace of the request. */
 import type { FleetSituation } from '#apps/console';
+import { viewManifests } from '#apps/console/view-manifests.ts';
 import { subjectsOfLine } from '#authoring/check';
-import { readManifests } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { knownVersion } from '#engine/kubernetes';
-import { contextOf, wantedLabelsOf } from '#fleet/operations';
-import type { Project } from '#fleet/project';
-import type { Cluster } from '#runtime/bundle';
+import { knownVersion, SUPPORTED_VERSIONS } from '#engine/kubernetes';
+import { contextOf, type Fleet } from '#fleet/operations';
+import { readRunningPolicies } from '#fleet/operations/health/enforced-now.ts';
+import { projectDocuments } from './project-documents.ts';
+
+/** A bundle has these only in a compiled form, so they come from the project's files. */
+const KINDS_OF_FILES: readonly string[] = ['CustomResourceDefinition', 'Attestor', 'TrustedRoot'];
 
 /** `namespace` is empty for a request without one. Throws `InputError`. */
 export async function violationCluster(
-  project: Project,
+  fleet: Fleet,
   name: string,
-  cluster: Cluster | undefined,
   namespace: string,
   io: Io,
 ): Promise<Partial<FleetSituation>> {
-  const sources = await readManifests(project.policies, { ...io, err: () => undefined });
-  const kubernetes = cluster?.kubernetes ?? project.clusters[name]?.kubernetes;
-  // The page has no postern.yaml, so it gets the labels too.
-  const labels = Object.entries(wantedLabelsOf(project, name, cluster)).map((label) => label.join('='));
-  const ofNamespace = namespace === '' ? [] : [await namespaceText(namespace, contextOf(project, name, cluster), io)];
+  const { cluster, enforced, compiled, description } = await readRunningPolicies(fleet, name);
+  const ofFiles = (await projectDocuments(fleet, io)).filter(({ kind }) => KINDS_OF_FILES.includes(kind));
+  const objects = [...viewManifests(compiled), ...ofFiles.map(({ object }) => object)];
+  const ofNamespace =
+    namespace === '' ? [] : [await namespaceText(namespace, contextOf(fleet.project, name, cluster), io)];
+
+  const kinds = [...new Set(ofFiles.map(({ kind }) => kind))];
+  const order = compiled.mutating.map((policy) => policy.name);
+  const origin = [
+    description,
+    kinds.length > 0 && `Each ${kinds.join(' and ')} is from the project's files, and can differ there.`,
+    order.join() !== order.toSorted().join() &&
+      'This page runs mutations in the order of their names, and that cluster in another.',
+  ];
+
+  const version = cluster.kubernetes ?? fleet.project.clusters[name]?.kubernetes;
   return {
-    cluster: [...sources.map(({ text }) => text.trimEnd()), ...ofNamespace].join('\n---\n'),
-    view: [name, ...labels].join(','),
-    ...(kubernetes !== undefined && { kubernetes: knownVersion(kubernetes) }),
+    cluster: [writeYaml(objects.map((object) => ({ object, comments: [] }))).trimEnd(), ...ofNamespace].join('\n---\n'),
+    origin: origin.filter(Boolean).join(' '),
+    view: [name, ...Object.entries(enforced.view.labels).map((label) => label.join('='))].join(','),
+    ...(version !== undefined && {
+      kubernetes: SUPPORTED_VERSIONS.find((known) => known === version) ?? knownVersion(version),
+    }),
   };
 }
 

@@ -20,6 +20,8 @@ import { Step } from './words.tsx';
 
 interface AnswerProps {
   readonly answer: PlaygroundAnswer;
+  /** Where the policies come from. Empty if the user has given them. */
+  readonly origin: string;
   /** A text has errors now; this is the answer to the one before. */
   readonly isOutdated: boolean;
   readonly milliseconds: number;
@@ -34,7 +36,7 @@ const NO_POLICY =
 const ONLY_FOREIGN =
   'postern does not run policies of Kyverno or Gatekeeper as they are. Convert them with `postern import`, and paste its output into Cluster.';
 
-export function AnswerPane({ answer, isOutdated, milliseconds, ...actions }: AnswerProps) {
+export function AnswerPane({ answer, origin, isOutdated, milliseconds, ...actions }: AnswerProps) {
   const { title, tone } = answerTitle(answer);
   const objects = answer.kind === 'judged' ? worstFirst(answer.objects) : [];
   return (
@@ -44,6 +46,7 @@ export function AnswerPane({ answer, isOutdated, milliseconds, ...actions }: Ans
         {isOutdated && <span class="time">before the errors</span>}
         {!isOutdated && answer.kind === 'judged' && <span class="time">{milliseconds.toFixed(0)} ms</span>}
       </div>
+      {origin !== '' && <p class="hint">{origin}</p>}
       {answer.kind === 'faulty' && (
         <p class="hint">Correct the errors below the editors to see what the cluster answers.</p>
       )}

@@ -7,7 +7,7 @@ import type { FleetMatrix, HistoryEntry } from '#fleet/operations';
 import { describeSuspension } from '#fleet/operations/rollout/suspensions.ts';
 import { shortCommit } from '#fleet/report/status-words.ts';
 import { formatTimeAgo } from './ages.ts';
-import { type DialogCommand, SYNC, UPDATE } from './command-dialog.tsx';
+import { type DialogCommand, promotion, SYNC, UPDATE } from './command-dialog.tsx';
 import { read, type Unreadable } from './console-client.ts';
 import { TableHead } from './table-head.tsx';
 
@@ -62,12 +62,6 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
     );
   const clusters = status.clusters.filter((cluster) => cluster.channel === name);
   const others = Object.keys(status.channels).filter((other) => other !== name);
-  const promote = (to: string): void =>
-    onCommand({
-      title: 'Promote',
-      args: ['promote', name, to],
-      note: `The channel ${to} gets the bundle that ${name} has now.`,
-    });
   return (
     <section class="card">
       <header>
@@ -94,7 +88,7 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
           </>
         )}
         {others.map((other) => (
-          <button type="button" key={other} onClick={() => promote(other)}>
+          <button type="button" key={other} onClick={() => onCommand(promotion(name, other))}>
             Promote to {other}
           </button>
         ))}

@@ -66,7 +66,7 @@ export async function lookUpObject(violation: ObjectViolation): Promise<ObjectPr
   return presence;
 }
 
-/** The policies of the project, and the request of a violation with the object that the cluster has now. */
+/** The policies and the object that the cluster of a violation has now. */
 export async function situationOf(violation: ObjectViolation): Promise<Partial<FleetSituation>> {
   return (await ask('api/situation', JSON.stringify(violation))) as Partial<FleetSituation>;
 }

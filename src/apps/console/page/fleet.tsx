@@ -3,12 +3,12 @@ import { minuteInUtc } from '#authoring/output/table.ts';
 import type { FleetMatrix } from '#fleet/operations';
 import { shortCommit, shownState } from '#fleet/report/status-words.ts';
 import { STATES } from '../matrix.ts';
-import { type Headline, headlineOf, nextSteps } from '../overview.ts';
+import { duePromotions, type Headline, headlineOf, nextSteps } from '../overview.ts';
 import type { CheckedFleet } from '../replies.ts';
 import { formatTimeAgo } from './ages.ts';
 import { type ClustersProps, STATE_TONES } from './cluster-state.tsx';
 import { ClusterTable } from './cluster-table.tsx';
-import { type DialogCommand, SYNC, UPDATE } from './command-dialog.tsx';
+import { type DialogCommand, promotion, SYNC, UPDATE } from './command-dialog.tsx';
 import { Step } from './words.tsx';
 
 interface Props extends Omit<ClustersProps, 'clusters'> {
@@ -68,7 +68,8 @@ const BUTTONS: readonly (readonly [command: string, dialog: DialogCommand])[] = 
 ];
 
 function NextStep({ text, status, onCommand }: Pick<Props, 'status' | 'onCommand'> & { readonly text: string }) {
-  const [, dialog] = BUTTONS.find(([command]) => text.includes(command)) ?? [];
+  const due = duePromotions(status).find(({ step }) => step === text);
+  const dialog = due ? promotion(due.from, due.to) : BUTTONS.find(([command]) => text.includes(command))?.[1];
   const changes = text === status.unpublished?.summary ? status.unpublished.changes : [];
   return (
     <li>

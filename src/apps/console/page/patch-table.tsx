@@ -16,7 +16,7 @@ export function PatchTable({ rows }: { readonly rows: readonly WorkloadPatches[]
         <TableHead columns={COLUMNS} />
         <tbody>
           {rows.slice(0, MOST_ROWS).map((row) => (
-            <Row key={JSON.stringify(row)} row={row} />
+            <Row key={[row.cluster, row.namespace, row.workload, row.policy, row.exception].join(' ')} row={row} />
           ))}
         </tbody>
       </table>

@@ -62,7 +62,11 @@ function Playground({ first, isLinkDamaged }: Opening) {
   const change = (changes: Partial<FleetSituation>): void =>
     setDraft((before) => ({ ...before, situation: { ...before.situation, ...changes } }));
   const edit = (document: DocumentName, text: string): void =>
-    setDraft((before) => ({ ...before, situation: { ...before.situation, [document]: text }, isOwn: true }));
+    setDraft((before) => ({
+      ...before,
+      situation: { ...before.situation, [document]: text, ...(document === 'cluster' && { origin: '' }) },
+      isOwn: true,
+    }));
   /** Changes texts that editors show. */
   const showTexts = (next: (before: Draft) => Draft): void => {
     setDraft(next);
@@ -74,7 +78,7 @@ function Playground({ first, isLinkDamaged }: Opening) {
   const choose = ({ name, cluster, requests: given }: Example): void => {
     setRequests(given);
     const { name: _, ...request } = given[0] ?? { name };
-    replace({ cluster, ...request });
+    replace({ cluster, origin: '', ...request });
   };
   const show = (place: DocumentRange): void => {
     setView(place.document === 'cluster' ? 'cluster' : 'request');
@@ -165,6 +169,7 @@ function Playground({ first, isLinkDamaged }: Opening) {
           {answer && (
             <AnswerPane
               answer={answer}
+              origin={situation.origin ?? ''}
               isOutdated={isOutdated}
               milliseconds={answered?.milliseconds ?? 0}
               readParts={engine.parts}

@@ -1,5 +1,6 @@
 /** The stored workloads that violate a policy, by the audits of the clusters. */
 import { useState } from 'preact/hooks';
+import { someOf } from '#authoring/output/some-of.ts';
 import { groupsOf } from '#engine/values';
 import { type StandingRow, shadowHeadline, standingHeadline, standingNotes } from '#fleet/report';
 import type { Audits } from '../matrix.ts';
@@ -46,6 +47,9 @@ export function StandingView({ audits, filter, onFilter }: Props) {
     isDenied: findings.some(({ result }) => result === 'denied'),
   }));
   workloads.sort((a, b) => Number(b.isDenied) - Number(a.isDenied) || b.clusters.length - a.clusters.length);
+  // The chosen value stays in its menu, also if no finding has it any more.
+  const optionsOf = (key: (typeof FILTERS)[number]): readonly string[] =>
+    [...new Set([filter, ...audits.findings].flatMap((row) => row[key] || []))].sort();
   const notes = [...standingNotes(audits), ...(audits.shadow ? [shadowHeadline(audits.shadow)] : [])];
   return (
     <>
@@ -58,7 +62,7 @@ export function StandingView({ audits, filter, onFilter }: Props) {
               onChange={({ currentTarget }) => onFilter({ ...filter, [key]: currentTarget.value || undefined })}
             >
               <option value="">all</option>
-              {[...new Set(audits.findings.flatMap((row) => row[key] || []))].sort().map((value) => (
+              {optionsOf(key).map((value) => (
                 <option key={value}>{value}</option>
               ))}
             </select>
@@ -95,9 +99,14 @@ export function StandingView({ audits, filter, onFilter }: Props) {
                     <span class="word">{clustersText(clusters)}</span>
                   </td>
                   <td class="whole">
-                    {findings.map(({ result, policy, check, message, owner }) => (
+                    {findings.map(({ result, policy, check, message, owner, clusters: where }) => (
                       <p key={[result, policy, check, message, owner].join()}>
-                        <span class={`badge ${TONES[result]}`}>{result}</span> <Words text={`${policy}: ${message}`} />
+                        <span class={`badge ${TONES[result]}`}>{result}</span> <Words text={`${policy}: ${message}`} />{' '}
+                        {where.length < clusters.length && (
+                          <small class="hint" title={where.join(', ')}>
+                            in {someOf(where, 'clusters')}
+                          </small>
+                        )}
                       </p>
                     ))}
                   </td>

@@ -123,7 +123,7 @@ export function Violations({ checkedAt }: { readonly checkedAt: Date | undefined
   );
 }
 
-/** Opens the playground with the policies of the project and the request of the violation. */
+/** Opens the playground with the policies of the violation's cluster and the request of the violation. */
 async function openPlayground(violation: ObjectViolation): Promise<void> {
   // Before anything is awaited, or the browser takes it for a pop-up.
   const page = open('', '_blank');

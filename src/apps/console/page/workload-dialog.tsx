@@ -5,7 +5,9 @@ import type { StandingRow } from '#fleet/report';
 import type { ExplainedWorkload } from '../replies.ts';
 import { ClusterDialog } from './cluster-dialog.tsx';
 import { fetchWorkloadExplanation } from './console-client.ts';
+import { CopyableText } from './copyable-text.tsx';
 import { verdictOf } from './verdicts.ts';
+import { Step } from './words.tsx';
 
 interface Props {
   readonly workload: StandingRow;
@@ -26,7 +28,7 @@ export function WorkloadDialog({ workload: { kind, namespace, name, clusters }, 
 }
 
 function Explanation({ found }: { readonly found: ExplainedWorkload }) {
-  const { auditedAt, audited, results, trace, problem, draft } = found;
+  const { origin, promotion, auditedAt, audited, results, trace, problem, draft } = found;
   return (
     <>
       {results.map((result) => {
@@ -36,6 +38,7 @@ function Explanation({ found }: { readonly found: ExplainedWorkload }) {
             <h3>
               Now <span class={`badge ${tone}`}>{title}</span>
             </h3>
+            <p class="hint">{origin}</p>
             <pre class="terminal">
               {isSkipped(result)
                 ? result.reason
@@ -45,15 +48,21 @@ function Explanation({ found }: { readonly found: ExplainedWorkload }) {
         );
       })}
       {problem !== undefined && <p class="note">{problem}</p>}
-      <h3>A drafted exception: read it, and save it among the policies</h3>
-      <pre class="terminal">{draft}</pre>
+      <CopyableText title="A drafted exception" note="Read it, save it among the policies, and sync." text={draft} />
+      {promotion !== undefined && (
+        <p class="note">
+          <Step
+            text={`This cluster follows another channel, so after the sync it also needs Promote, or \`${promotion}\`.`}
+          />
+        </p>
+      )}
       <details open={results.length === 0}>
         <summary>The audit of {minuteInUtc(auditedAt)}</summary>
         <pre class="terminal">{audited.join('\n')}</pre>
       </details>
       {trace !== '' && (
         <details>
-          <summary>The value of each expression</summary>
+          <summary>What each policy did</summary>
           <pre class="terminal">{trace}</pre>
         </details>
       )}

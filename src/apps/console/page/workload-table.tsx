@@ -49,7 +49,7 @@ export function WorkloadTable({ workloads, onTry }: Props & { readonly workloads
             </tr>
             {findings.slice(0, MOST_FINDINGS).map((finding) => (
               <Row
-                key={JSON.stringify(finding.latest)}
+                key={[finding.latest.policy, finding.latest.action, finding.latest.message].join(' ')}
                 finding={finding}
                 hasObject={isStored(finding.latest)}
                 onTry={onTry}

@@ -25,6 +25,8 @@ interface DocumentOptions {
   readonly expires: string;
   /** The names of the exceptions that exist, also expired ones. */
   readonly taken: readonly string[];
+  /** Ends each name. Characters that a name cannot have become dashes. */
+  readonly nameSuffix?: string;
 }
 
 /** An Exception document. The type has only the fields that the code which prints and files it reads. */
@@ -48,7 +50,7 @@ interface ExceptionNeed extends Omit<ExceptionDraft, 'policy'> {
 /** Merges the drafts, and builds an Exception for each result, with a name that is not `taken`. */
 export function exceptionsOf(
   drafts: readonly ExceptionDraft[],
-  { expires, taken }: DocumentOptions,
+  { expires, taken, nameSuffix = '' }: DocumentOptions,
 ): readonly DraftedException[] {
   const needs = drafts.flatMap(({ policy, objects, ...draft }) => {
     const { cluster } = parseCluster(draft.view);
@@ -64,7 +66,7 @@ export function exceptionsOf(
   });
 
   const names = new Set(taken);
-  return merged.map((need) => exceptionDocument(need, freeName(stemOf(need), names), expires));
+  return merged.map((need) => exceptionDocument(need, freeName(stemOf(need, nameSuffix), names), expires));
 }
 
 /** Groups the needs that are equal apart from `fields` and their `view`. */
@@ -177,10 +179,16 @@ function reasonOf({ reason, hasOtherCauses, subPaths, opensAllContainers }: Exce
 const LONGEST_STEM = 240;
 
 /**
- * Builds an exception's name from its first policy, its cluster if it has just one, and its namespace, joined by dots.
+ * Builds an exception's name from its first policy, its cluster if it has just one, its namespace and a suffix,
+ * joined by dots.
  */
-function stemOf({ policies, clusters, namespace }: ExceptionNeed): string {
-  return [policies[0], clusters.length === 1 && clusters[0], namespace]
+function stemOf({ policies, clusters, namespace }: ExceptionNeed, suffix: string): string {
+  return [
+    policies[0],
+    clusters.length === 1 && clusters[0],
+    namespace,
+    suffix.toLowerCase().replace(/[^a-z0-9.]+/g, '-'),
+  ]
     .filter(Boolean)
     .join('.')
     .slice(0, LONGEST_STEM);

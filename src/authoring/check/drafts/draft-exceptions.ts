@@ -45,6 +45,8 @@ export interface ExceptionDraftOptions {
   readonly view: ViewRequest;
   /** The names of the exceptions that exist, also expired ones. */
   readonly taken: readonly string[];
+  /** Ends the name of each draft. */
+  readonly nameSuffix?: string;
   /** What the function recorded in the cluster. Absent when files are checked. */
   readonly recorded?: (() => Promise<readonly Violation[]>) | undefined;
 }

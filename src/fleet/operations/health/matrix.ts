@@ -1,16 +1,14 @@
 /** Builds the console's table of clusters and policies: what each policy does in each cluster of a fleet. */
 
 import pMap from 'p-map';
-import { allPolicies, type CompiledPolicies, namesPolicy, viewOf } from '#engine/policy';
-import { type Channel, type Cluster, canonicalJson, digestFor, readRevision } from '#runtime/bundle';
+import { allPolicies, type CompiledPolicies, type CompiledPolicy, namesPolicy, viewOf } from '#engine/policy';
+import { type Channel, type Cluster, canonicalJson, digestFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { readClusters } from '../documents/clusters.ts';
-import { connectionOf, wantedLabelsOf } from '../documents/connection.ts';
+import { wantedLabelsOf } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { ClusterStatus, FleetStatus } from '../health/status.ts';
-import { wantedNativeCopies } from '../installation/native-copies.ts';
-import { presentPins } from '../rollout/pins.ts';
-import { firstLabels, wantedView } from '../rollout/views.ts';
+import { type Enforced, readEnforced } from './enforced-now.ts';
 import { reminders } from './reminders.ts';
 
 export interface MatrixCell {
@@ -33,7 +31,7 @@ export interface MatrixCell {
 export interface MatrixRow extends ClusterStatus {
   /** The policies with a binding for this cluster. Empty when it is not connected, or its bundle cannot be read. */
   readonly cells: readonly MatrixCell[];
-  /** The Git commit of its `revision`, if that was published from a repository. */
+  /** The Git commit of the bundle that it runs, if that was published from a repository. */
   readonly commit?: string | undefined;
 }
 
@@ -50,8 +48,10 @@ export async function policyMatrix(fleet: Fleet, status: FleetStatus): Promise<F
     const cluster = clusters.get(row.name);
     const channel = status.channels[row.channel];
     if (!cluster || !channel || 'problem' in channel) return { ...row, cells: [] };
-    const cells = (await unlessLost(cellsOf(fleet, row, cluster, channel))) ?? [];
-    return { ...row, cells, commit: await unlessLost(commitOf(fleet, row, channel)) };
+
+    const enforced = await unlessLost(readEnforced(fleet, [row.name, cluster], channel, row));
+    const cells = enforced && (await unlessLost(cellsOf(fleet, row.name, cluster, channel, enforced)));
+    return { ...row, cells: cells ?? [], commit: row.revision === undefined ? undefined : enforced?.commit };
   };
   return {
     ...status,
@@ -60,59 +60,36 @@ export async function policyMatrix(fleet: Fleet, status: FleetStatus): Promise<F
   };
 }
 
-async function commitOf({ store }: Fleet, row: ClusterStatus, channel: Channel): Promise<string | undefined> {
-  if (row.revision === undefined) return undefined;
-  if (row.revision === channel.revision) return channel.commit;
-  return (await readRevision(store, row.channel, row.revision))?.commit;
-}
-
 /**
  * Builds a cluster's cells by comparing two views. `wanted` is its channel's bundle with the labels of postern.yaml,
- * and `served` is the bundle that it runs, with the labels of its last sync.
+ * and `served` is what it enforces.
  */
-async function cellsOf(fleet: Fleet, row: ClusterStatus, cluster: Cluster, channel: Channel): Promise<MatrixCell[]> {
-  const { name } = row;
-  const digest = digestFor(channel, name);
-  const viewpoint = { cluster: name, now: fleet.now(), labels: connectionOf(name, cluster).labels };
-  const wanted = boundPolicies(
-    viewOf(await fleet.archive.policies(digest), {
-      ...viewpoint,
-      labels: wantedLabelsOf(fleet.project, name, cluster),
-    }),
-  );
-  const served = boundPolicies(
-    viewOf(await fleet.archive.policies(await servedDigest(fleet, row, cluster, channel)), viewpoint),
-  );
+async function cellsOf(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  channel: Channel,
+  enforced: Enforced,
+): Promise<MatrixCell[]> {
+  const viewpoint = { cluster: name, now: fleet.now(), labels: wantedLabelsOf(fleet.project, name, cluster) };
+  const wanted = boundPolicies(viewOf(await fleet.archive.policies(digestFor(channel, name)), viewpoint));
+  const served = boundPolicies(enforced.policies);
 
-  const view = wantedView(channel, name, firstLabels(name, cluster));
-  const nativeCopies = await wantedNativeCopies(fleet, name, cluster, view);
-
-  return [...new Map([...wanted, ...served])].map(([key, { content, ...cell }]): MatrixCell => {
+  return [...new Map([...wanted, ...served])].map(([key, { content, compiled, ...cell }]): MatrixCell => {
     const next = wanted.get(key);
     if (!served.has(key)) return { ...cell, action: 'none', exceptions: [], native: false, pending: cell.action };
 
-    const copied = cell.isMutating ? nativeCopies.mutations.map(({ policy }) => policy.name) : nativeCopies.policies;
-    const native = next !== undefined && copied.includes(cell.policy);
-    // A native copy goes on denying or patching.
-    const isSuspended = !native && row.suspensions?.some(({ policy }) => policy === cell.policy);
+    const suspension = enforced.isSuspended(compiled) && { action: 'suspended' as const };
     const change = content !== next?.content && { pending: next?.action ?? ('none' as const) };
-    return { ...cell, ...(isSuspended && { action: 'suspended' }), native, ...change };
+    return { ...cell, ...suspension, native: enforced.isNative(compiled), ...change };
   });
-}
-
-/** The bundle of the revision that answered the probe. Without a probe, that of the cluster's newest webhooks. */
-async function servedDigest(fleet: Fleet, row: ClusterStatus, cluster: Cluster, channel: Channel): Promise<string> {
-  const { name, state, revision } = row;
-  if (state === 'enforcing') return digestFor(channel, name);
-  const probed = revision === undefined ? undefined : await readRevision(fleet.store, row.channel, revision);
-  if (probed) return digestFor(probed, name);
-  return (await presentPins(fleet.archive, channel, name, cluster)).at(-1)?.digest ?? digestFor(channel, name);
 }
 
 /** `content` changes with the policy, its bindings, its exceptions and the params of its kind. */
 interface BoundCell extends Omit<MatrixCell, 'action' | 'native' | 'pending'> {
   readonly action: 'deny' | 'warn' | 'audit' | 'mutate';
   readonly content: string;
+  readonly compiled: CompiledPolicy;
 }
 
 /**
@@ -141,6 +118,7 @@ function boundPolicies({
       isMutating,
       exceptions: exceptions.map(({ name, owner, expires }) => ({ name, owner, expires })),
       content,
+      compiled: policy,
     });
   }
   return found;
