@@ -11,7 +11,12 @@ const prod = await borrowCluster();
 afterAll(() => prod.stop());
 
 const PODS = { resources: ['pods'] };
-const mirror = (more) => patching('mirror', add('/spec/containers/0/image', "'mirorr/app:1'"), { ...PODS, ...more });
+const mirror = (more) =>
+  patching('mirror', add('/spec/containers/0/image', "'mirorr/app:1'"), {
+    ...PODS,
+    spec: { reinvocationPolicy: 'IfNeeded' },
+    ...more,
+  });
 const MIRRORED = policy('mirrored', "object.spec.containers.all(c, c.image.contains('/'))", PODS);
 
 const blocks = commandBlocks('docs/operate/emergency.md').map(({ lines }) => lines);
@@ -24,7 +29,7 @@ it('stops the mutation and its copy, lists the workloads, and finds that a valid
   const tryPod = (code) => run(DRY_RUN.join('\n'), code);
   await run('kubectl --context prod create namespace shop');
   await create(deployment('shop', 'web'));
-  await declare({ prod: {} });
+  await declare({ prod: { mutateFirst: true } });
 
   // The function patches a Pod of `web`, and later the native copy one of `api`.
   await setPolicies(mirror(), MIRRORED);
@@ -36,6 +41,7 @@ it('stops the mutation and its copy, lists the workloads, and finds that a valid
   await create(replica('shop', 'api', 'a'));
 
   const advice = await run(SUSPEND);
+  expect(advice).toContain('its native copy still patches');
   await run(/kubectl [^`\n]*delete[^`\n]*/.exec(advice)[0]);
   const [report] = /postern report [^`]+/.exec(advice);
   expect(report.replace(/\S+$/, '')).toBe(REPORT.replace(/\S+$/, ''));

@@ -152,4 +152,23 @@ it.skipIf(!browserPath)('advises a push for an audit without a sender, and follo
   await click('Explain');
   await page.getByRole('dialog').getByText('kind: Exception').first().waitFor();
   expect(await page.getByRole('dialog').textContent()).not.toContain('does not exist');
+  await click('Close');
+
+  // Explain judges by the present revision, although the audit is that of the one before.
+  await declare({ prod: { audit: true } });
+  await run('kubectl config rename-context renamed prod && postern add latest-tag --enforce && postern sync');
+  await click('Explain');
+  await page.getByRole('dialog').getByRole('heading', { name: 'Now Denied' }).waitFor();
+  await page
+    .getByRole('region', { name: 'A drafted exception' })
+    .getByText(/name: latest-tag\..*pod-old/)
+    .waitFor();
+  await page.getByRole('region', { name: 'A drafted exception' }).getByRole('button', { name: 'Copy' }).waitFor();
+  await click('Close');
+
+  // The page overrides no guard, so it gives the command.
+  await run('postern add probes && rm -r policies/latest-tag');
+  await click('Channels');
+  await click('Sync');
+  await page.getByRole('region', { name: 'If you mean it' }).getByText('postern sync --allow-').waitFor();
 });
