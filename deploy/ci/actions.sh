@@ -50,7 +50,8 @@ run_action() {
     canary) publish '' --selector="${target:?give the labels of the clusters as the target, like env=dev}" ;;
     shadow) publish '' --shadow ;;
     promote)
-      with_options 'allow-any-loss allow-failing allow-stale deployed' promote -- "${names[@]:-stable}"
+      with_options 'allow-any-loss allow-deletion allow-failing republish allow-stale deployed' \
+        promote -- "${names[@]:-stable}"
       finish
       ;;
     rollback)

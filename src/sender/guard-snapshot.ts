@@ -14,7 +14,7 @@ import { type Cluster, factsKey } from '#runtime/bundle';
 export async function guardSnapshotKey(fleet: Fleet, name: string, cluster: Cluster): Promise<void> {
   requireSigner(fleet);
   if (signsWithOwnKey(fleet, name, cluster)) return;
-  for (const warning of await checkKey(fleet, 'pushFacts', [factsKey(name)])) fleet.notify(`warning: ${warning}`);
+  for (const warning of await checkKey(fleet, 'sign', [factsKey(name)])) fleet.notify(`warning: ${warning}`);
 }
 
 /** Warns if the function cannot use the snapshot that was just stored. */
@@ -26,7 +26,7 @@ export async function warnOfUnusableSnapshot(
 ): Promise<void> {
   if (signsWithOwnKey(fleet, name, cluster)) return;
 
-  const { unseen } = await checkAfterWrite(fleet, 'pushFacts');
+  const { unseen } = await checkAfterWrite(fleet, 'sign');
   const warnings = unseen ? [unseen] : await guardSealedSecrets(fleet, cluster, sent);
   for (const warning of warnings) fleet.notify(`warning: ${warning}`);
 }

@@ -67,8 +67,19 @@ describe('format-1-unsigned', () => {
     const { store, run } = await copyOf('format-1-unsigned');
     expect(await run('inspect', '--store', store)).toContain('inject-sidecar');
     const publish = async () =>
-      JSON.parse(await run('compile', 'policies/latest-tag', '--publish', store, '--channel', 'stable', '-o', 'json'))
-        .channel;
+      JSON.parse(
+        await run(
+          'compile',
+          'policies/latest-tag',
+          '--publish',
+          store,
+          '--channel',
+          'stable',
+          '--allow-deletion',
+          '-o',
+          'json',
+        ),
+      ).channel;
     expect([await publish(), await publish()]).toEqual(
       [true, false].map((changed) => ({ name: 'stable', revision: 2, changed })),
     );

@@ -2,16 +2,18 @@
 
 import { compileSources, readManifests, writeWhole } from '#authoring/files';
 import { type ExitCode, type Io, plain, printDiagnostics } from '#authoring/output';
+import { namesWithoutNamespaces } from '#compiler/compile/exceptions/missing-namespaces.ts';
 import type { Manifest } from '#compiler/manifest';
 import type { Diagnostic } from '#engine/diagnostics';
 import { allPolicies } from '#engine/policy';
 import { plural } from '#engine/values';
-import { makeMove, openFleet } from '#fleet/operations';
-import { projectOfStore } from '#fleet/project';
-import { type EncodedBundle, encodeBundle } from '#runtime/bundle';
+import { type BundleToPublish, makeMove, openFleet } from '#fleet/operations';
+import { projectOfStore, requireSubmodules } from '#fleet/project';
+import { encodeBundle } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
 import type { Arguments } from './arguments.ts';
 import { EXCLUDE_FLAG } from './exclude-flag.ts';
+import { OVERRIDE_FLAGS, type OverrideFlag, overridesOf } from './fleet/override-flags.ts';
 import { clusterLines } from './fleet/remaining-steps.ts';
 import { KUBERNETES_FLAG } from './kubernetes-version.ts';
 import { PROJECT_FLAG, policyPaths } from './project-flag.ts';
@@ -36,9 +38,11 @@ export const compileVerb: Verb = defineVerb({
       help: 'publish to this folder or bucket without running tests; `postern publish` runs them',
     },
     channel: { value: 'name', help: 'with --publish: the channel; default `stable`' },
+    ...OVERRIDE_FLAGS,
     exclude: EXCLUDE_FLAG,
     quiet: { short: 'q', help: 'print only errors and warnings' },
   },
+  usualFlags: ['project', 'kubernetes', 'out', 'output', 'exclude', 'quiet'],
   examples: [
     ['postern compile policies/ --out policies.json.gz', 'every manifest below a folder'],
     [
@@ -48,7 +52,9 @@ export const compileVerb: Verb = defineVerb({
     ['postern compile --kubernetes 1.33 policies/', 'which policies need postern on such a cluster?'],
   ],
   async run(args, io): Promise<ExitCode> {
-    const sources = await readManifests(await policyPaths(args), io, args.texts('exclude'));
+    const paths = await policyPaths(args);
+    if (args.given('publish')) await requireSubmodules(paths, args.texts('exclude'), io);
+    const sources = await readManifests(paths, io, args.texts('exclude'));
     io.progress(`compiling ${plural(sources.length, 'file')}`);
     const { compiled, diagnostics: found, documents, source } = await compileSources(sources, args.text('kubernetes'));
     const secrets = documents.filter((one) => isSecret(one) && compiled?.params.includes(one.object));
@@ -63,7 +69,11 @@ export const compileVerb: Verb = defineVerb({
     const out = args.text('out');
     if (out === '-') io.out(bundle.bytes);
     else if (out !== undefined) await writeWhole(out, bundle.bytes);
-    const channel = await publishTo(bundle, args, io);
+    const channel = await publishTo(
+      { ...bundle, exceptionsWithoutNamespaces: namesWithoutNamespaces(documents) },
+      args,
+      io,
+    );
 
     const policies = compiled.validating.length + compiled.mutating.length;
     const bindings = allPolicies(compiled).reduce((sum, policy) => sum + policy.bindings.length, 0);
@@ -105,8 +115,8 @@ function secretWarning({ name, span }: Manifest): Diagnostic {
 }
 
 async function publishTo(
-  bundle: EncodedBundle,
-  args: Arguments<'channel' | 'project' | 'publish'>,
+  bundle: BundleToPublish,
+  args: Arguments<'channel' | 'project' | 'publish' | OverrideFlag>,
   io: Io,
 ): Promise<{ readonly name: string; readonly revision: number; readonly changed: boolean } | undefined> {
   const [store, name = 'stable'] = [args.text('publish'), args.text('channel')];
@@ -114,8 +124,8 @@ async function publishTo(
   const fleet = await openFleet(await projectOfStore(store, args.text('project'), io), io);
   const plan = await makeMove(
     fleet,
-    { kind: 'publish', command: 'compile', channel: name, bundle },
-    { warn: (text) => io.err(`warning: ${text}\n`) },
+    { kind: 'publish', command: 'compile', channel: name, bundle, ...overridesOf(args) },
+    { allowStale: args.given('allow-stale'), warn: (text) => io.err(`warning: ${text}\n`) },
   );
   const { revision } = plan.channel;
   for (const line of clusterLines(plan)) io.err(`${line}\n`);

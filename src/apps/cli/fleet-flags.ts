@@ -16,10 +16,6 @@ export const FORGET_FLAG: Flag = {
   help: 'let the webhooks stop matching what only the previous revision needs; a rollback may then need a sync',
 };
 
-export const FAILING_FLAG: Flag = { help: 'enforce a policy although an error in it would refuse all its requests' };
-
-export const STALE_FLAG: Flag = { help: 'go on although this checkout lacks the commit that was last published' };
-
 /** `cluster` is as for `readChosenProject`. Throws `InputError`. */
 export async function fleetOf(args: Arguments<keyof typeof FLEET_FLAGS>, io: Io, cluster?: string): Promise<Fleet> {
   return openFleet(await readChosenProject(args, cluster), io, { isDeployed: args.given('deployed') });

@@ -4,7 +4,7 @@ export { applyChanges, changesOverlap, type TextChange } from './edits.ts';
 export { factSourceOf, readFactsFile } from './facts-file.ts';
 export { reasonOf } from './file-fault.ts';
 export { excluding, type FoundFile, filesAt, findManifests, MANIFESTS, NoManifests } from './find-files.ts';
-export { partMatcher } from './glob.ts';
+export { folderOf, partMatcher } from './glob.ts';
 export {
   findMisnamedTests,
   findTests,

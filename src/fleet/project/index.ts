@@ -44,6 +44,7 @@ export { identifyKey, isKeyAddress, openKeyService, remoteKeyOf } from './remote
 export { isFleetDocument, isLeaked, isLeakedKey, KEY_CHANGE_GUIDE } from './removed-keys.ts';
 export { CONNECTION_FIELDS, DECLARED_CLUSTER, type DeclaredCluster, SERVICE } from './schema.ts';
 export { projectOfStore } from './store-project.ts';
+export { requireSubmodules } from './submodules.ts';
 export { type WayOfDelivery, wayOf } from './ways.ts';
 export {
   CONNECT_DEFAULTS,

@@ -129,9 +129,10 @@ export async function createWorld(declared = {}, start = Date.parse('2027-01-01T
       progress: () => undefined,
       ...changes,
     }),
-    /** Also waits until the function follows. */
+    /** Overrules the guards for policies, unless `intent` says otherwise. Also waits until the function follows. */
     async move(intent) {
-      const plan = await makeMove(world.fleet(), { channel: 'stable', allowAnyLoss: true, ...intent });
+      const overrides = { allowAnyLoss: true, allowFailing: true, republishes: true };
+      const plan = await makeMove(world.fleet(), { channel: 'stable', ...overrides, ...intent });
       world.tick();
       return plan;
     },

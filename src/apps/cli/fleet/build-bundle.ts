@@ -5,7 +5,7 @@ import { findTraps, fleetSlips, switchedOff } from '#authoring/lint';
 import { type Io, printDiagnostics, spanToFilePosition } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
 import { isDefinition, withClasses, withDefaultHelp } from '#compiler/compile';
-import { lacksNamespaces } from '#compiler/compile/exceptions/missing-namespaces.ts';
+import { namesWithoutNamespaces } from '#compiler/compile/exceptions/missing-namespaces.ts';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, plural } from '#engine/values';
 import { type BundleToPublish, type Fleet, undeclaredClusters } from '#fleet/operations';
@@ -64,9 +64,7 @@ export async function buildBundle(
   say(`${plural(policies, 'policy')}, ${plural(suite.results.length, 'test')} passed\n`);
   const published = asPublished(project, compiled, objects);
   const emptyParams = faults.filter(({ code }) => code === switchedOff.code).map(({ message }) => message);
-  const exceptionsWithoutNamespaces = documents
-    .filter(({ kind, object }) => kind === 'Exception' && lacksNamespaces(object['spec'], definitions))
-    .map(({ name }) => name);
+  const exceptionsWithoutNamespaces = namesWithoutNamespaces(documents);
   const bundle = { ...(await encodeBundle({ compiled: published, source })), exceptionsWithoutNamespaces };
   return { compiled: published, bundle, emptyParams };
 }

@@ -2,8 +2,9 @@
 
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { FAILING_FLAG, fleetOf, STALE_FLAG } from '../fleet-flags.ts';
+import { fleetOf } from '../fleet-flags.ts';
 import { defineVerb, type Verb } from '../verb.ts';
+import { OVERRIDE_FLAGS, overridesOf } from './override-flags.ts';
 import { MOVE_FLAGS, runMove } from './run-move.ts';
 
 export const promote: Verb = defineVerb({
@@ -14,14 +15,7 @@ export const promote: Verb = defineVerb({
     'channel, its candidate becomes the bundle of all its clusters. It then updates the webhooks and native policies of each cluster',
     'that a direct sync has delivered and that this machine reaches, and prints the step that remains for the others.',
   ].join(' '),
-  flags: {
-    ...MOVE_FLAGS,
-    'allow-any-loss': {
-      help: 'promote although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster',
-    },
-    'allow-failing': FAILING_FLAG,
-    'allow-stale': STALE_FLAG,
-  },
+  flags: { ...MOVE_FLAGS, ...OVERRIDE_FLAGS },
   examples: [
     ['postern promote staging stable', 'what runs in staging goes to all clusters of stable'],
     ['postern promote stable', 'accept the candidate of stable'],
@@ -30,14 +24,10 @@ export const promote: Verb = defineVerb({
     const [from, to = from, ...more] = args.paths;
     if (from === undefined || to === undefined || more.length > 0)
       throw new InputError('give one or two channels: `postern promote stable` accepts the candidate of stable');
-    const allowAnyLoss = args.given('allow-any-loss');
     const fleet = await fleetOf(args, io);
-    return runMove(
-      fleet,
-      { kind: 'promote', from, channel: to, allowAnyLoss, allowFailing: args.given('allow-failing') },
-      args,
-      io,
-      { allowStale: args.given('allow-stale'), updatesClusters: fleet.project.broken === undefined },
-    );
+    return runMove(fleet, { kind: 'promote', from, channel: to, ...overridesOf(args) }, args, io, {
+      allowStale: args.given('allow-stale'),
+      updatesClusters: fleet.project.broken === undefined,
+    });
   },
 });

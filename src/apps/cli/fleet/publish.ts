@@ -3,15 +3,17 @@
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { iso, NEVER } from '#fleet/operations';
+import { requireSubmodules } from '#fleet/project';
 import { type Candidate, isName } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 import { durationOf } from '../duration.ts';
 import { EXCLUDE_FLAG } from '../exclude-flag.ts';
-import { FAILING_FLAG, fleetOf, STALE_FLAG } from '../fleet-flags.ts';
+import { fleetOf } from '../fleet-flags.ts';
 import { KUBERNETES_FLAG } from '../kubernetes-version.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { buildBundle } from './build-bundle.ts';
 import { readGivenBundle } from './given-bundle.ts';
+import { OVERRIDE_FLAGS, overridesOf } from './override-flags.ts';
 import { MOVE_FLAGS, runMove } from './run-move.ts';
 
 export const publishVerb: Verb = defineVerb({
@@ -23,18 +25,13 @@ export const publishVerb: Verb = defineVerb({
     'For the others it is pending until they get new webhooks; the command names them. With --cluster,',
     '--percent or --shadow the bundle becomes the candidate of the channel, a canary or a shadow: `postern promote <channel>` accepts it, and',
     '`postern rollback <channel>` drops it.',
-    'After a rollback, revert the change in your files first: unlike `postern sync`, this command only warns, and publishes it again.',
   ].join(' '),
   flags: {
     ...MOVE_FLAGS,
     channel: { value: 'name', help: 'the channel; by default that of postern.yaml' },
     kubernetes: KUBERNETES_FLAG,
     exclude: EXCLUDE_FLAG,
-    'allow-any-loss': {
-      help: 'publish although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster',
-    },
-    'allow-failing': FAILING_FLAG,
-    'allow-stale': STALE_FLAG,
+    ...OVERRIDE_FLAGS,
     expires: { value: 'time', help: 'use the bundle no longer than this without a newer revision: 30d, 12h; or never' },
     cluster: { value: 'name', many: true, help: 'only for this cluster, as a canary; can be repeated' },
     percent: { value: 'number', help: 'only for this share of the clusters, rounded up, as a canary' },
@@ -55,10 +52,12 @@ export const publishVerb: Verb = defineVerb({
     const say = args.text('output') === 'json' ? io.err : io.out;
 
     const given = await readGivenBundle(fleet, args, say, io);
+    if (!given)
+      await requireSubmodules(args.paths.length > 0 ? args.paths : project.policies, args.texts('exclude'), io);
     const bundle = given ?? (await buildBundle(fleet, args, say, io))?.bundle;
     if (!bundle) return 1;
 
-    const overrides = { allowAnyLoss: args.given('allow-any-loss'), allowFailing: args.given('allow-failing') };
+    const overrides = overridesOf(args);
     return runMove(
       fleet,
       { kind: 'publish', channel: name, bundle, isFromFile: given !== undefined, candidate, expires, ...overrides },

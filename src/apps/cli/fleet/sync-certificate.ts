@@ -26,7 +26,7 @@ export async function renewCertificate({ open, sync, isApplied }: Renewal, io: I
     return 1;
   };
   const step = async (run: (fleet: Fleet) => Promise<string | undefined>): Promise<string | undefined> =>
-    throughGate(await open(), { way: 'sync', command: 'renewal', replaces: [] }, run);
+    throughGate(await open(), { way: 'publish', command: 'renewal', replaces: [] }, run);
   const stopped = await step((fleet) =>
     beginRenewal(fleet, (hosts) => selfSigned(hosts, io.now(), PROJECT_CERTIFICATE_DAYS)),
   );

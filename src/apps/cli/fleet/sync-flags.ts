@@ -1,9 +1,11 @@
 /** The flags of `postern sync`, and which of them go together. */
+
 import { InputError } from '#engine/diagnostics';
 import type { Arguments, Flag } from '../arguments.ts';
 import { EXCLUDE_FLAG } from '../exclude-flag.ts';
-import { FAILING_FLAG, FLEET_FLAGS, FORGET_FLAG, STALE_FLAG } from '../fleet-flags.ts';
+import { FLEET_FLAGS, FORGET_FLAG } from '../fleet-flags.ts';
 import { KUBERNETES_FLAG } from '../kubernetes-version.ts';
+import { OVERRIDE_FLAGS } from './override-flags.ts';
 import { CERTIFICATE_FLAGS } from './sync-certificate.ts';
 import { ROLES_FLAGS } from './sync-roles.ts';
 
@@ -32,15 +34,10 @@ export const SYNC_FLAGS = {
   adopt: { help: 'first add the clusters to postern.yaml that are connected already' },
   rotate: { help: 'give each cluster a new token' },
   'take-over': { help: 'replace the webhooks and native policies of another project' },
+  ...OVERRIDE_FLAGS,
   'allow-any-loss': {
-    help: 'as --allow-deletion, and also if a changed label or selector takes a Deny binding from a cluster, a param in a file hides those of a cluster, or a cluster has newer webhooks than the store; with --out, also delete the manifests of a removed cluster that still runs postern',
+    help: 'as --allow-deletion, and also if a changed label or selector takes a Deny binding from a cluster, sources replace a bundle that was published as a file, a param in a file hides those of a cluster, or a cluster has newer webhooks than the store; with --out, also delete the manifests of a removed cluster that still runs postern',
   },
-  'allow-deletion': {
-    help: 'publish although you have deleted policies or bindings; it still refuses if a changed label or selector takes a Deny binding from a cluster',
-  },
-  'allow-failing': FAILING_FLAG,
-  'allow-stale': STALE_FLAG,
-  republish: { help: 'publish although a rollback took these policies back' },
   'forget-previous': FORGET_FLAG,
   ...CERTIFICATE_FLAGS,
   ...ROLES_FLAGS,

@@ -3,13 +3,14 @@
 import type { ExitCode, Io } from '#authoring/output';
 import { MINUTE_MS, plural } from '#engine/values';
 import { type Fleet, fleetImpact, type SyncRequest, syncFleet, undeclaredClusters } from '#fleet/operations';
-import { declareClusters, refuseBroken, withDefaultSettings } from '#fleet/project';
+import { declareClusters, refuseBroken, requireSubmodules, withDefaultSettings } from '#fleet/project';
 import { fleetOf } from '../fleet-flags.ts';
 import { withMoveWarnings } from '../migrate/move-warnings.ts';
 import { selectorOf } from '../selector-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { buildBundle } from './build-bundle.ts';
 import { impactOf } from './impact-report.ts';
+import { overridesOf } from './override-flags.ts';
 import { certifyNewHost, renewCertificate } from './sync-certificate.ts';
 import { checkSyncArguments, SYNC_FLAGS, type SyncArguments } from './sync-flags.ts';
 import { refresh } from './sync-refresh.ts';
@@ -49,6 +50,7 @@ export const sync: Verb = defineVerb({
     if (args.given('refresh')) return refresh(opened, args, io, (request) => syncAndReport(opened, request, args, io));
 
     const say = (args.text('output') ?? 'text') === 'text' ? io.out : io.err;
+    if (!publishesNothing(args)) await requireSubmodules(opened.project.policies, args.texts('exclude'), io);
     const built = await buildBundle(opened, args, say, io);
     if (!built) return 1;
     const { emptyParams, ...policies } = built;
@@ -68,6 +70,10 @@ export const sync: Verb = defineVerb({
   },
 });
 
+function publishesNothing(args: SyncArguments): boolean {
+  return args.given('no-publish') || args.given('renew-certificate');
+}
+
 /** `ofSources` are warnings from standard error, which a plan in Markdown or JSON repeats, because it is read alone. */
 async function syncAndReport(
   fleet: Fleet,
@@ -82,13 +88,10 @@ async function syncAndReport(
     out: args.text('out') ?? fleet.project.out,
     rotates: args.given('rotate'),
     takesOver: args.given('take-over'),
-    allowAnyLoss: args.given('allow-any-loss'),
-    allowFailing: args.given('allow-failing'),
-    allowDeletion: args.given('allow-deletion'),
+    ...overridesOf(args),
     isShadow: args.given('shadow'),
-    noPublish: args.given('no-publish') || args.given('renew-certificate'),
+    noPublish: publishesNothing(args),
     allowStale: args.given('allow-stale'),
-    republishes: args.given('republish'),
     forgets: args.given('forget-previous'),
     ...request,
   });

@@ -9,6 +9,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { CREATES } from '#engine/policy';
 import { type Json, objectsAt, stringAt, valueAt } from '#engine/values';
+import { isDefinition } from '../kinds/custom-resources.ts';
 import type { PolicyDocument } from '../policy-document.ts';
 
 /** The code for an exception that surely lacks its namespaces. */
@@ -31,6 +32,14 @@ export function lacksNamespaces(spec: Json | undefined, definitions: Definitions
 
   const kinds = kindsOf(spec);
   return kinds.length === 0 || kinds.some((kind) => isNamespaced(kind, definitions) ?? hasField(spec, 'containers'));
+}
+
+/** Names the exceptions among these documents that lack their namespaces. */
+export function namesWithoutNamespaces(documents: readonly PolicyDocument[]): readonly string[] {
+  const definitions = documents.filter(isDefinition);
+  return documents
+    .filter(({ kind, object }) => kind === 'Exception' && lacksNamespaces(object['spec'], definitions))
+    .map(({ name }) => name);
 }
 
 /** Warns of an exception that lacks its namespaces, or may lack them because the scope of a kind is unknown. */

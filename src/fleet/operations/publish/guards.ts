@@ -1,25 +1,17 @@
 /**
  * What each guard does for each way of writing a signed document. A new way does not compile until it has a cell in
- * each row, and test/fleet/operations/publish/guards.test.ts tries every cell.
+ * each row, and test/fleet/operations/publish/guards.test.ts tries every cell with each of its commands.
  *
  * `gate.ts` runs the guards for the function and the lease, and `policy-guards.ts` those for the policies.
  */
 import { InputError } from '#engine/diagnostics';
 
-/** A canary or a shadow counts as the command that makes it. `sync --out` counts as `sync`. */
+/** The kinds of command that write a signed document. */
 export type Way =
+  /** What makes policies enforced: `sync`, `publish`, `compile --publish` and `promote`. */
   | 'publish'
-  /** `publish <bundle>` */
-  | 'publishFile'
-  /** `compile --publish` */
-  | 'compile'
-  | 'sync'
   /** `sync --shadow` */
-  | 'syncShadow'
-  /** `promote <from> <to>` */
-  | 'promoteChannel'
-  /** `promote <channel>` */
-  | 'promoteCandidate'
+  | 'shadow'
   | 'rollback'
   /** `connect`, and `rotate` unless it only ends a token */
   | 'connect'
@@ -27,9 +19,7 @@ export type Way =
   | 'revoke'
   /** `suspend --policy`, also with `--resume` */
   | 'suspend'
-  /** `facts push` and `facts watch`, unless they sign with the cluster's own key */
-  | 'pushFacts'
-  /** `verify --sign` */
+  /** `verify --sign`, and `facts push` and `facts watch` unless they sign with the cluster's own key */
   | 'sign';
 
 /**
@@ -41,279 +31,73 @@ export type Way =
  */
 type GuardAction = 'stop' | 'warn' | 'after' | 'off';
 
+/** The ways that bring no new policies, or must not be held up in an incident. No guard for policies applies to them. */
+const UNGUARDED = { rollback: 'off', revoke: 'off', suspend: 'off', sign: 'off' } as const;
+
 export const GUARDS = {
   /** The function trusts the signing key. If it did not, each new instance would answer 503. */
   trustedKey: {
     publish: 'stop',
-    publishFile: 'stop',
-    compile: 'stop',
-    sync: 'stop',
-    syncShadow: 'stop',
-    promoteChannel: 'stop',
-    promoteCandidate: 'stop',
+    shadow: 'stop',
     rollback: 'after',
     connect: 'stop',
     revoke: 'stop',
     suspend: 'stop',
-    pushFacts: 'stop',
     sign: 'stop',
   },
-  /** The function does not say that it is too old for the store format. `verify --sign` changes no document's text. */
+  /** The function does not say that it is too old for the store format. Signing changes no document's format. */
   readableFormat: {
     publish: 'stop',
-    publishFile: 'stop',
-    compile: 'stop',
-    sync: 'stop',
-    syncShadow: 'stop',
-    promoteChannel: 'stop',
-    promoteCandidate: 'stop',
+    shadow: 'stop',
     rollback: 'stop',
     connect: 'stop',
     revoke: 'stop',
     suspend: 'stop',
-    pushFacts: 'off',
     sign: 'off',
   },
   /** The function reads this store. Only a write shows that, so this guard runs afterwards. */
   sameStore: {
     publish: 'warn',
-    publishFile: 'warn',
-    compile: 'warn',
-    sync: 'warn',
-    syncShadow: 'warn',
-    promoteChannel: 'warn',
-    promoteCandidate: 'warn',
+    shadow: 'warn',
     rollback: 'warn',
     connect: 'warn',
     revoke: 'warn',
     suspend: 'warn',
-    pushFacts: 'warn',
     sign: 'warn',
-  },
-  /** The function can decrypt the Secrets in a snapshot. `sync` and `connect` find that out by their own probes. */
-  readableSecrets: {
-    publish: 'off',
-    publishFile: 'off',
-    compile: 'off',
-    sync: 'off',
-    syncShadow: 'off',
-    promoteChannel: 'off',
-    promoteCandidate: 'off',
-    rollback: 'off',
-    connect: 'off',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'warn',
-    sign: 'off',
   },
   /** No other command is changing the fleet. The way waits for the lease; a rollback takes it from its holder. */
   lease: {
     publish: 'stop',
-    publishFile: 'stop',
-    compile: 'stop',
-    sync: 'stop',
-    syncShadow: 'stop',
-    promoteChannel: 'stop',
-    promoteCandidate: 'stop',
+    shadow: 'stop',
     rollback: 'off',
     connect: 'stop',
     revoke: 'stop',
     suspend: 'off',
-    pushFacts: 'off',
     sign: 'off',
   },
+
   /** The checkout has the commit that was last published, and a candidate lacks nothing that was published since. */
-  commitOrder: {
-    publish: 'stop',
-    publishFile: 'stop',
-    compile: 'off',
-    sync: 'stop',
-    syncShadow: 'stop',
-    promoteChannel: 'stop',
-    promoteCandidate: 'stop',
-    rollback: 'off',
-    connect: 'stop',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
-  /** The bundle has no Secret, which would be readable in the store. */
-  secretInBundle: {
-    publish: 'stop',
-    publishFile: 'stop',
-    compile: 'stop',
-    sync: 'stop',
-    syncShadow: 'stop',
-    promoteChannel: 'off',
-    promoteCandidate: 'off',
-    rollback: 'off',
-    connect: 'off',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
+  commitOrder: { publish: 'stop', shadow: 'stop', connect: 'stop', ...UNGUARDED },
+  /** A new bundle has no Secret, which would be readable in the store. */
+  secretInBundle: { publish: 'stop', shadow: 'stop', connect: 'off', ...UNGUARDED },
   /** No policy or binding is removed, and at least one binding is left. */
-  removal: {
-    publish: 'stop',
-    publishFile: 'stop',
-    compile: 'off',
-    sync: 'stop',
-    syncShadow: 'off',
-    promoteChannel: 'stop',
-    promoteCandidate: 'stop',
-    rollback: 'off',
-    connect: 'off',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
+  removal: { publish: 'stop', shadow: 'off', connect: 'off', ...UNGUARDED },
   /** No cluster loses a Deny binding through a label or a selector. */
-  lostDenial: {
-    publish: 'stop',
-    publishFile: 'stop',
-    compile: 'off',
-    sync: 'stop',
-    syncShadow: 'off',
-    promoteChannel: 'stop',
-    promoteCandidate: 'stop',
-    rollback: 'off',
-    connect: 'stop',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
-  /** No new or changed exception lacks its namespaces. The compiler warns of each, also of old ones. */
-  exceptionEverywhere: {
-    publish: 'stop',
-    publishFile: 'off',
-    compile: 'off',
-    sync: 'stop',
-    syncShadow: 'stop',
-    promoteChannel: 'off',
-    promoteCandidate: 'off',
-    rollback: 'off',
-    connect: 'off',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
-  /** No cluster loses a Deny binding by changing its channel. */
-  lostByChannel: {
-    publish: 'off',
-    publishFile: 'off',
-    compile: 'off',
-    sync: 'stop',
-    syncShadow: 'stop',
-    promoteChannel: 'off',
-    promoteCandidate: 'off',
-    rollback: 'off',
-    connect: 'warn',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
+  lostDenial: { publish: 'stop', shadow: 'off', connect: 'stop', ...UNGUARDED },
+  /** No new or changed exception in the sources lacks its namespaces. The compiler warns of each, also of old ones. */
+  exceptionEverywhere: { publish: 'stop', shadow: 'stop', connect: 'off', ...UNGUARDED },
+  /** No cluster loses a Deny binding by changing its channel. Only `sync` and `connect` change that. */
+  lostByChannel: { publish: 'stop', shadow: 'stop', connect: 'warn', ...UNGUARDED },
   /** A binding that applied to some cluster still applies to one. */
-  idleBinding: {
-    publish: 'warn',
-    publishFile: 'warn',
-    compile: 'warn',
-    sync: 'stop',
-    syncShadow: 'off',
-    promoteChannel: 'warn',
-    promoteCandidate: 'warn',
-    rollback: 'off',
-    connect: 'warn',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
-  /** A new binding applies to some cluster. `publish` and `sync` report that of their sources, with the line. */
-  newIdleBinding: {
-    publish: 'off',
-    publishFile: 'warn',
-    compile: 'warn',
-    sync: 'off',
-    syncShadow: 'off',
-    promoteChannel: 'warn',
-    promoteCandidate: 'off',
-    rollback: 'off',
-    connect: 'off',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
+  idleBinding: { publish: 'stop', shadow: 'off', connect: 'warn', ...UNGUARDED },
+  /** A new binding applies to some cluster. */
+  newIdleBinding: { publish: 'warn', shadow: 'off', connect: 'off', ...UNGUARDED },
   /** No policy begins to refuse every request that it applies to. sync/new-refusals.ts adds what a cluster shows. */
-  failingPolicy: {
-    publish: 'warn',
-    publishFile: 'stop',
-    compile: 'warn',
-    sync: 'stop',
-    syncShadow: 'off',
-    promoteChannel: 'warn',
-    promoteCandidate: 'stop',
-    rollback: 'off',
-    connect: 'warn',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
-  /** No policy that refuses every request in a canary reaches the other clusters. */
-  failingCanary: {
-    publish: 'warn',
-    publishFile: 'warn',
-    compile: 'warn',
-    sync: 'stop',
-    syncShadow: 'off',
-    promoteChannel: 'warn',
-    promoteCandidate: 'warn',
-    rollback: 'off',
-    connect: 'off',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
+  failingPolicy: { publish: 'stop', shadow: 'off', connect: 'warn', ...UNGUARDED },
   /** Nothing comes back that a rollback has taken away. A sync then goes on without publishing. */
-  undoneRollback: {
-    publish: 'warn',
-    publishFile: 'warn',
-    compile: 'warn',
-    sync: 'stop',
-    syncShadow: 'off',
-    promoteChannel: 'warn',
-    promoteCandidate: 'warn',
-    rollback: 'off',
-    connect: 'stop',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
-  /** Sources do not replace a bundle that was published as a file. */
-  replacedFile: {
-    publish: 'warn',
-    publishFile: 'off',
-    compile: 'warn',
-    sync: 'warn',
-    syncShadow: 'off',
-    promoteChannel: 'off',
-    promoteCandidate: 'off',
-    rollback: 'off',
-    connect: 'off',
-    revoke: 'off',
-    suspend: 'off',
-    pushFacts: 'off',
-    sign: 'off',
-  },
+  undoneRollback: { publish: 'stop', shadow: 'off', connect: 'stop', ...UNGUARDED },
+  /** Sources do not replace a bundle that was published as a file. `removal` stops them if they lack one of its policies. */
+  replacedFile: { publish: 'warn', shadow: 'off', connect: 'off', ...UNGUARDED },
 } as const satisfies Record<string, Record<Way, GuardAction>>;
 
 export type Guard = keyof typeof GUARDS;

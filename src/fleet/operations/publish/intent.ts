@@ -15,6 +15,7 @@ import {
 } from '#runtime/bundle';
 import { existingChannel, previousRevision, revisionOf, revisionWithoutCandidate } from '../documents/channels.ts';
 import { declaredIn } from '../documents/connection.ts';
+import { wasPublishedAsFile } from '../documents/published-files.ts';
 import {
   CANDIDATE_PROMOTION_REASON,
   CANDIDATE_REASON,
@@ -29,9 +30,9 @@ import { type ChannelMember, labelsAfter } from './members.ts';
 /** What all intents have: the channel, and the flags that overrule a guard. */
 interface IntentBase {
   readonly channel: string;
-  /** The command that asks, unless it has the name of the intent's kind. `wayOf` chooses the guards by it. */
+  /** The command that asks, unless it has the name of the intent's kind. */
   readonly command?: 'sync' | 'compile' | 'connect';
-  /** `--allow-deletion`: policies and bindings may be removed. */
+  /** `--allow-deletion`: policies and bindings may be removed, but not by sources from a bundle that was a file. */
   readonly allowDeletion?: boolean;
   /** `--allow-any-loss`: that too, and a cluster may lose a Deny binding through a label, a selector or a wide exception. */
   readonly allowAnyLoss?: boolean;
@@ -63,7 +64,7 @@ export type Intent = IntentBase &
         readonly expires?: string | undefined;
         /** The clusters that get their declared labels; by default all. */
         readonly relabelled?: readonly string[] | undefined;
-        /** Clears the channel's list of rollbacks. That is only for a way that stops before it undoes one. */
+        /** Clears the channel's list of rollbacks. Only a sync does that. */
         readonly settlesRollbacks?: boolean;
         /** The channel's present candidate stays. */
         readonly keepsCandidate?: boolean;
@@ -77,17 +78,15 @@ export type Intent = IntentBase &
 
 /** Returns the column of `GUARDS` that applies to an intent. */
 export function wayOf(intent: Intent): Way {
-  switch (intent.kind) {
-    case 'rollback':
-      return 'rollback';
-    case 'relabel':
-      return intent.command ?? 'sync';
-    case 'promote':
-      return intent.from === intent.channel ? 'promoteCandidate' : 'promoteChannel';
-    case 'publish':
-      if (intent.command === 'sync' && intent.candidate?.shadow) return 'syncShadow';
-      return intent.command ?? (intent.isFromFile ? 'publishFile' : 'publish');
-  }
+  if (intent.kind === 'rollback') return 'rollback';
+  if (intent.command === 'connect') return 'connect';
+  return intent.kind === 'publish' && intent.command === 'sync' && intent.candidate?.shadow ? 'shadow' : 'publish';
+}
+
+/** Whether the bundle `digest` of a move was published as a file: now, or to the channel that it comes from. */
+export async function bringsFile(store: BundleStore, intent: Intent, digest: string): Promise<boolean> {
+  if (intent.kind === 'publish') return intent.isFromFile === true;
+  return wasPublishedAsFile(store, intent.kind === 'promote' ? intent.from : intent.channel, digest);
 }
 
 /** What a move, that is a publish, promotion, rollback or change of labels, starts from and leads to. */

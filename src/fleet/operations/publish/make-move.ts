@@ -50,17 +50,16 @@ export function makeMove(fleet: Fleet, intent: Intent, options: MoveOptions = {}
 
 async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions): Promise<MovePlan> {
   const { isDryRun, warn } = options;
-  const way = wayOf(intent);
-  const allowStale = options.allowStale || !guardStops('commitOrder', way);
+  const allowStale = options.allowStale || !guardStops('commitOrder', wayOf(intent));
   const { channel } = intent;
-  const promotesCandidate = way === 'promoteCandidate';
+  const promotesCandidate = intent.kind === 'promote' && intent.from === channel;
 
   const commit = intent.kind === 'publish' ? await requirePublishedCommit(fleet, channel, allowStale) : undefined;
   if (promotesCandidate && !allowStale) await refuseStaleCandidate(fleet.store, channel);
 
   const plan = await planMove(fleet, intent);
   // A promotion takes only labels from the checkout, so the checkout matters only if labels change.
-  if (way === 'promoteChannel' && plan.changesLabels)
+  if (intent.kind === 'promote' && !promotesCandidate && plan.changesLabels)
     await requirePublishedCommit(fleet, fleet.project.channel, allowStale);
 
   for (const warning of plan.warnings) warn?.(warning);

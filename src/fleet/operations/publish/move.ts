@@ -7,7 +7,6 @@ import { shortDigest } from '#authoring/output';
 import { allPolicies } from '#engine/policy';
 import type { CheckoutOrigin } from '#fleet/project';
 import {
-  type BundleStore,
   type Channel,
   canonicalJson,
   channelKey,
@@ -22,7 +21,7 @@ import { fetchBundle } from '../bundles/bundles.ts';
 import { iso } from '../documents/channels.ts';
 import { readClusters, type StoredClusters } from '../documents/clusters.ts';
 import { Overtaken } from '../documents/lease.ts';
-import { noteBundleOrigin, wasPublishedAsFile } from '../documents/published-files.ts';
+import { noteBundleOrigin } from '../documents/published-files.ts';
 import type { Fleet } from '../fleet.ts';
 import { declaresClusters, deliveryFor, syncCommand, syncWouldReplace } from '../hints.ts';
 import { refuseLargeNativeCopies } from '../installation/native-copies.ts';
@@ -33,7 +32,7 @@ import { without } from '../without.ts';
 import { withBundleFormat } from './bundle-format.ts';
 import { connectFixesFor } from './connect-fixes.ts';
 import { type Effects, effectsOf } from './effects.ts';
-import { type Intent, type MoveTarget, resolveMoveTarget, wayOf } from './intent.ts';
+import { bringsFile, type Intent, type MoveTarget, resolveMoveTarget, wayOf } from './intent.ts';
 import { type ChannelMember, channelMembers, labelChanges } from './members.ts';
 import { refuseOlderReaders } from './older-readers.ts';
 import { guardPolicies, guardSecrets } from './policy-guards.ts';
@@ -227,12 +226,6 @@ async function revisionOrigin(
   }
 
   return (await bringsFile(fleet.store, intent, digest)) ? withoutCommit : origin;
-}
-
-/** Whether the bundle `digest` of a move was published as a file: now, or to the channel that it comes from. */
-async function bringsFile(store: BundleStore, intent: Intent, digest: string): Promise<boolean> {
-  if (intent.kind === 'publish') return intent.isFromFile === true;
-  return wasPublishedAsFile(store, intent.kind === 'promote' ? intent.from : intent.channel, digest);
 }
 
 /** Returns the sync command to suggest after a move: one that does not undo it. */

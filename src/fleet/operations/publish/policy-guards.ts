@@ -20,7 +20,7 @@ import { wantedView } from '../rollout/views.ts';
 import { failureObjection, findFailures, newFailures } from './failing-policies.ts';
 import { guardStops, type Objection, runGuard, type Way } from './guards.ts';
 import { bindingNamesFor, findIdleBindings, listBindings } from './idle-bindings.ts';
-import { type Intent, type MoveTarget, wayOf } from './intent.ts';
+import { bringsFile, type Intent, type MoveTarget, wayOf } from './intent.ts';
 import type { ChannelMember } from './members.ts';
 import { rolledBackIn, UndoesRollback } from './rolled-back.ts';
 import { checkExceptionNamespaces } from './wide-exceptions.ts';
@@ -51,21 +51,24 @@ export async function guardPolicies(fleet: Fleet, given: GuardedMove): Promise<r
   const { allowAnyLoss, allowDeletion, allowFailing, republishes } = intent;
   const way = wayOf(intent);
   const isEnforced = !next.shadow;
+  const replacesFile = bringsBundle && (await replacesFileBySources(fleet, move));
   const warnings: string[] = [];
 
   if (!allowAnyLoss) warnings.push(...(await runGuard('idleBinding', way, () => checkIdleBindings(fleet, move))));
-  warnings.push(...(await runGuard('newIdleBinding', way, () => checkNewBindings(fleet, move))));
+  if (!hasReportedIdleBindings(intent))
+    warnings.push(...(await runGuard('newIdleBinding', way, () => checkNewBindings(fleet, move))));
 
   // This comes first, because a sync goes on after it. It then gives the clusters the webhooks for the rollback.
   if (isEnforced && !republishes)
-    warnings.push(...(await runGuard('undoneRollback', way, () => checkRollbacks(fleet, move, way))));
+    warnings.push(...(await runGuard('undoneRollback', way, () => checkRollbacks(fleet, move))));
   if (bringsBundle && isEnforced && !allowFailing) warnings.push(...(await guardFailures(fleet, move, way)));
-  if (bringsBundle && isEnforced)
-    warnings.push(...(await runGuard('replacedFile', way, () => checkReplacedFile(fleet, move))));
+  if (replacesFile && isEnforced && intent.kind === 'publish')
+    warnings.push(...(await runGuard('replacedFile', way, () => replacedFileObjection(move))));
   if (intent.kind === 'publish' && move.before && !allowAnyLoss)
     await runGuard('exceptionEverywhere', way, () => checkExceptionNamespaces(differences, intent.bundle));
 
-  if (guardStops('removal', way) && bringsBundle && !allowAnyLoss) refuseLoss(differences, compiled, allowDeletion);
+  if (guardStops('removal', way) && bringsBundle && !allowAnyLoss)
+    refuseLoss(differences, compiled, { allowDeletion, replacesFile });
   if (guardStops('lostDenial', way) && !allowAnyLoss) await refuseDenialsLostByMove(fleet, move);
 
   return warnings;
@@ -143,6 +146,12 @@ function checkIdleBindings(fleet: Fleet, move: GuardedMove): Objection | undefin
   };
 }
 
+/** `publish` and `sync` report the idle bindings of their sources, with the line. A candidate's were reported with it. */
+function hasReportedIdleBindings(intent: Intent): boolean {
+  if (intent.kind === 'promote') return intent.from === intent.channel;
+  return intent.kind !== 'publish' || !(intent.isFromFile || intent.command === 'compile');
+}
+
 /** Objects to a new binding that applies to no cluster. Before the first cluster, that says nothing. */
 function checkNewBindings(fleet: Fleet, move: GuardedMove): Objection | undefined {
   const labelSets = labelsOfFleet(fleet, move);
@@ -157,13 +166,13 @@ function checkNewBindings(fleet: Fleet, move: GuardedMove): Objection | undefine
 }
 
 /**
- * Runs the two guards for policies that refuse every request. One that the channel enforces already passes both,
+ * Runs the guard for policies that refuse every request. One that the channel enforces already passes,
  * because its project must still be able to publish other changes.
  */
 async function guardFailures(fleet: Fleet, move: GuardedMove, way: Way): Promise<readonly string[]> {
   const { project, store, archive } = fleet;
-  const { compiled, content, found, next } = move;
-  const isSync = way === 'sync';
+  const { intent, compiled, content, found, next } = move;
+  const isSync = intent.command === 'sync';
 
   // A sync's policies are meant for the whole fleet. It fills a new channel with what the project's channel has.
   const labelSets = isSync ? labelsOfFleet(fleet, move) : (content.labels ?? []).map(({ labels }) => labels);
@@ -181,49 +190,46 @@ async function guardFailures(fleet: Fleet, move: GuardedMove, way: Way): Promise
   const inChannel = await failuresIn(active);
   const inCanary = await failuresIn(active?.candidate?.shadow ? undefined : active?.candidate);
 
-  const added = newFailures(failures, [...inChannel, ...inCanary]);
-  const fromCanary = newFailures(failures, inChannel).filter((failure) => !added.includes(failure));
-
-  // A sync knows which clusters serve a custom resource, and which the canary has left out: see sync/new-refusals.ts.
-  const certain = isSync ? added.filter(({ hasBuiltInResource }) => hasBuiltInResource) : added;
+  // A sync knows which clusters the canary has left out, and which serve a custom resource: see sync/new-refusals.ts.
   const reachesAll = next === content && !isSync;
-  return [
-    ...(await runGuard('failingPolicy', way, () => failureObjection(certain))),
-    ...(reachesAll ? await runGuard('failingCanary', way, () => failureObjection(fromCanary)) : []),
-  ];
+  const added = newFailures(failures, reachesAll ? inChannel : [...inChannel, ...inCanary]);
+  const certain = added.filter(({ hasBuiltInResource }) => hasBuiltInResource);
+  const warnings = await runGuard('failingPolicy', way, () => failureObjection(certain));
+
+  const inDoubt = isSync ? undefined : failureObjection(added.filter((failure) => !certain.includes(failure)));
+  return inDoubt ? [...warnings, inDoubt.warning] : warnings;
 }
 
 async function checkRollbacks(
   fleet: Fleet,
-  { intent: { channel }, found, members, next }: GuardedMove,
-  way: Way,
+  { intent: { channel, command }, found, members, next }: GuardedMove,
 ): Promise<Objection | undefined> {
   if (!found) return undefined;
 
   // A canary's labels count only for its own clusters.
   const reached = members.filter(({ name }) => next.clusters?.includes(name) ?? true);
-  // Only a sync clears the list of rollbacks, so in a channel that gets none, a warning would otherwise never end.
-  const isFirstOnly = !guardStops('undoneRollback', way);
-  const objects = await rolledBackIn(fleet, channel, found.channel, next, reached, isFirstOnly);
+  // These two go on without the move, and give their own advice (relabel.ts).
+  const withholds = command === 'sync' || command === 'connect';
+  // Only a sync clears the list of rollbacks, so for the others a change that the channel has had again no longer counts.
+  const objects = await rolledBackIn(fleet, channel, found.channel, next, reached, !withholds);
   if (objects.length === 0) return undefined;
 
   const problem = `${channel} has rolled back ${someOf(objects, 'objects')}`;
-  return {
-    warning: `${problem}, and these policies bring that change back: unless you mean to, revert it in your files, and publish again`,
-    error: new UndoesRollback(problem),
-  };
+  const warning = `${problem}, and these policies bring that change back: revert it in your files, or add \`--republish\``;
+  return { warning, error: new UndoesRollback(withholds ? problem : warning) };
 }
 
-async function checkReplacedFile(
-  { store }: Fleet,
-  { intent: { channel }, found, next }: GuardedMove,
-): Promise<Objection | undefined> {
-  if (!found) return undefined;
+/** Whether the channel has a bundle that was published as a file, and would get one that was made from sources. */
+async function replacesFileBySources({ store }: Fleet, { intent, found, next }: GuardedMove): Promise<boolean> {
+  if (!found || found.channel.digest === next.digest || intent.kind === 'rollback') return false;
 
-  const { digest, revision } = found.channel;
-  if (digest === next.digest || !(await wasPublishedAsFile(store, channel, digest))) return undefined;
+  const hasFile = await wasPublishedAsFile(store, intent.channel, found.channel.digest);
+  return hasFile && !(await bringsFile(store, intent, next.digest));
+}
+
+function replacedFileObjection({ intent: { channel }, found }: GuardedMove): Objection {
   return {
-    warning: `${channel} has a bundle that was published as a file, and these sources replace it. To get it back, run \`postern rollback ${channel} --to ${revision}\``,
+    warning: `${channel} has a bundle that was published as a file, and these sources replace it. To get it back, run \`postern rollback ${channel} --to ${found?.channel.revision}\``,
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * Finds the changes with which a new revision would undo a rollback. A rollback changes the store and not Git. The next
- * sync must not undo it by accident, not even with an unrelated commit.
+ * command must not undo it by accident, not even with an unrelated commit.
  */
 import { InputError } from '#engine/diagnostics';
 import type { BundleStore, Channel } from '#runtime/bundle';
@@ -73,8 +73,9 @@ export async function rolledBackIn(
     for (const side of withdrawnSides(channel, before)) {
       const withdrawn = await contentOf(side);
       const bringsBack = (key: string): boolean => {
-        // If nothing shows what was withdrawn, any change may bring it back, so all count.
-        if (!withdrawn) return true;
+        // If nothing shows what was withdrawn, any change may bring it back, so all count: with `isFirstOnly`, until
+        // the channel has got other policies.
+        if (!withdrawn) return !isFirstOnly || rollback?.digest === channel.digest;
         const text = wanted?.get(key);
         return text === withdrawn.get(key) && text !== restored?.get(key);
       };

@@ -139,13 +139,13 @@ export function shortened(lines: readonly string[], length: number): readonly st
  * Throws `InputError` if the new policies have no binding at all or, without `allowDeletion`, if `changes` remove a
  * policy or a binding. Policies must not vanish by accident, through a wrong path or an empty file.
  *
- * `allowDeletion` is `--allow-deletion`, which the generated CI passes. It is absent for a command without that flag.
- * With `--allow-any-loss`, this is not called.
+ * `allowDeletion` is `--allow-deletion`, which the generated CI passes for what a commit has deleted. So it does not count
+ * with `replacesFile`, where sources replace a bundle that was published as a file. With `--allow-any-loss`, this is not called.
  */
 export function refuseLoss(
   changes: readonly BundleChange[],
   compiled: CompiledPolicies,
-  allowDeletion?: boolean,
+  { allowDeletion, replacesFile }: { readonly allowDeletion: boolean | undefined; readonly replacesFile: boolean },
 ): void {
   const hasBinding = allPolicies(compiled).some(({ bindings }) => bindings.length > 0);
   if (!hasBinding)
@@ -154,7 +154,12 @@ export function refuseLoss(
     );
 
   const removed = changes.filter((change) => change.sign === '-' && change.decides).map(({ object }) => object);
-  const flag = allowDeletion === undefined ? '--allow-any-loss' : '--allow-deletion';
-  if (removed.length > 0 && !allowDeletion)
-    throw new InputError(`${shortened(removed, 10).join(', ')} would be removed. If you mean that, add \`${flag}\``);
+  if (removed.length === 0) return;
+
+  const loss = `${shortened(removed, 10).join(', ')} would be removed`;
+  if (replacesFile)
+    throw new InputError(
+      `${loss}, because these sources replace a bundle that was published as a file. To keep that bundle, sync with \`--no-publish\`. If you mean to replace it, add \`--allow-any-loss\``,
+    );
+  if (!allowDeletion) throw new InputError(`${loss}. If you mean that, add \`--allow-deletion\``);
 }

@@ -65,7 +65,7 @@ export interface SyncJob extends Omit<SyncRequest, 'out'> {
 
 /** Returns the column of `GUARDS` that applies to a sync. */
 export function syncWayOf({ isShadow }: SyncJob): Way {
-  return isShadow ? 'syncShadow' : 'sync';
+  return isShadow ? 'shadow' : 'publish';
 }
 
 export interface PlannedChannels {

@@ -20,6 +20,8 @@ const ACTIONS = [
 const REMEDIES = {
   // A merge alone refuses this, because it is usually a typo.
   'allow-any-loss': 'Let a cluster lose a Deny binding or its folder',
+  // A sync always has this, because a pull request has shown the deletion.
+  'allow-deletion': 'promote: remove the policies that the promoted bundle lacks',
   'allow-failing': 'Publish a policy that would refuse every request',
   republish: 'Publish policies that a rollback took back',
   'no-publish': 'Only update the clusters, and keep a canary, shadow or rollback',

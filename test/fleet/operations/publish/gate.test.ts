@@ -30,7 +30,7 @@ describe('a write with a new key', () => {
   it('stops if only one of its documents has the old signature', async () => {
     const fleet = world.fleet(await withNewKey(world));
 
-    await expect(checkKey(fleet, 'sync', ['channels/new.json', STABLE])).rejects.toThrow('nothing was written');
+    await expect(checkKey(fleet, 'publish', ['channels/new.json', STABLE])).rejects.toThrow('nothing was written');
   });
 
   it('only warns of a distrusted key if it replaces no document', async () => {
@@ -45,9 +45,7 @@ describe('a write with a new key', () => {
   it('does not advise trusting a key that the project lacks, such as the former one of a sender', async () => {
     const fleet = world.fleet({ ...(await withNewKey(world)), project: world.project });
 
-    await expect(checkKey(fleet, 'pushFacts', [STABLE])).rejects.toThrow(
-      /signing key \S+\. Use the project's signing key/,
-    );
+    await expect(checkKey(fleet, 'sign', [STABLE])).rejects.toThrow(/signing key \S+\. Use the project's signing key/);
   });
 
   it('stops in a dry run too', async () => {
@@ -66,7 +64,7 @@ it('a write with the usual key does not depend on the function', async () => {
 it('without the signing key, a dry run works and leaves the store alone, and a real run stops', async () => {
   const fleet = world.fleet({ signer: undefined, hasPresentSignature: async () => false });
   const run = (isDryRun) =>
-    throughGate(fleet, { way: 'sync', command: 'sync', replaces: [STABLE], isDryRun }, async () => 'done');
+    throughGate(fleet, { way: 'publish', command: 'sync', replaces: [STABLE], isDryRun }, async () => 'done');
   const lease = await world.bucket.get('notes/lease.json');
 
   expect(await run(true)).toBe('done');

@@ -1,4 +1,4 @@
-/** Tries each way of writing with each fault that a guard looks for, and compares the outcome with the table. */
+/** Tries each command of each way of writing with each fault that a guard looks for, and compares the outcome with the table. */
 import { describe, expect, it } from 'vitest';
 import { InputError } from '#engine/diagnostics';
 import {
@@ -30,7 +30,6 @@ const EVERYWHERE = exception('agent', {
 });
 const warningIn = (clusters) => policy('advice', NOT_BAD, { clusters, binding: { validationActions: ['Warn'] } });
 
-const OVERRULED = { allowFailing: true };
 const move =
   (intent) =>
   async (fleet, { bundle, warn }) =>
@@ -42,15 +41,15 @@ const sync =
     for (const text of [...warnings, withheld ?? '']) warn(text);
   };
 
-/** How each way brings the policies `next` to the cluster `prod`, or else does its own write. */
-const WAYS = {
+/** How each command brings the policies `next` to the cluster `prod`, or else does its own write. Its `way` is `publish` by default. */
+const COMMANDS = {
   publish: { run: move({ kind: 'publish' }) },
   publishFile: { run: move({ kind: 'publish', isFromFile: true }) },
   compile: { run: move({ kind: 'publish', command: 'compile' }) },
   sync: { run: sync({}) },
-  syncShadow: { run: sync({ isShadow: true }) },
+  syncShadow: { way: 'shadow', run: sync({ isShadow: true }) },
   promoteChannel: {
-    prepare: (world, { next }) => world.publish(next, { channel: 'staging', ...OVERRULED }),
+    prepare: (world, { next }) => world.publish(next, { channel: 'staging' }),
     run: move({ kind: 'promote', from: 'staging' }),
   },
   promoteCandidate: {
@@ -58,28 +57,38 @@ const WAYS = {
     run: move({ kind: 'promote', from: 'stable' }),
   },
   rollback: {
+    way: 'rollback',
     async prepare(world, { present, next }) {
-      for (const manifests of [next, [...present, policy('latest')]]) await world.publish(manifests, OVERRULED);
+      for (const manifests of [next, [...present, policy('latest')]]) await world.publish(manifests);
     },
     run: move({ kind: 'rollback' }),
   },
   connect: {
-    prepare: (world, { next }) => world.publish(next, { channel: 'lab', ...OVERRULED }),
+    way: 'connect',
+    prepare: (world, { next }) => world.publish(next, { channel: 'lab' }),
     run: (fleet, { relabels }) => connectCluster(fleet, 'prod', relabels ? {} : { channel: 'lab' }),
   },
   revoke: {
+    way: 'revoke',
     prepare: (world) => rotateWithoutCluster(world.fleet(), 'prod'),
     run: (fleet) => endOldToken(fleet, 'prod'),
   },
   suspend: {
+    way: 'suspend',
     async run(fleet, { warn }) {
       const clusters = new Map([['prod', await readCluster(fleet.store, 'prod')]]);
       for (const text of (await suspendPolicy(fleet, clusters, 'maps', 60_000)).warnings) warn(text);
     },
   },
-  pushFacts: { run: (fleet) => pushSnapshot(fleet, 'prod') },
-  sign: { prepare: (world) => world.bucket.putIfAbsent('facts/old.json.gz', toBytes('{}')), run: signStore },
+  pushFacts: { way: 'sign', run: (fleet) => pushSnapshot(fleet, 'prod') },
+  sign: {
+    way: 'sign',
+    prepare: (world) => world.bucket.putIfAbsent('facts/old.json.gz', toBytes('{}')),
+    run: signStore,
+  },
 };
+
+const PROMOTIONS = ['promoteChannel', 'promoteCandidate'];
 
 const relabel = (world) => {
   world.project.clusters.prod.labels = { env: 'other' };
@@ -88,20 +97,13 @@ const relabel = (world) => {
 /**
  * The fault of each guard, and the words by which its message is known. The channel has `present`, and the way brings
  * `next`. `arrange` runs after the way's preparation, and returns how the command's machine differs. `relabels` makes
- * `connect` change the cluster's labels instead of its channel. `for` has the changes for single ways.
+ * `connect` change the cluster's labels instead of its channel. `for` has the changes for single commands, and
+ * `notFor` lists those that cannot have the fault.
  */
 const FAULTS = {
   trustedKey: { says: /does not trust the signing key.*POSTERN_PUBLIC_KEYS and deploy/, arrange: withNewKey },
   readableFormat: { says: /deploy first/, arrange: (world) => answeringFormats(world, { documents: 10 }) },
   sameStore: { says: /reads another store/, arrange: readingOtherStore },
-  readableSecrets: {
-    says: /cannot decide login with this snapshot.*`sealingKey`/,
-    present: [MAPS, LOGIN],
-    next: [MAPS, LOGIN, EXTRA],
-    async arrange(world) {
-      world.project.sealingKey = (await createSealingKey()).publicKey;
-    },
-  },
   lease: {
     says: /holds the lease/,
     async arrange({ bucket }) {
@@ -125,9 +127,10 @@ const FAULTS = {
   secretInBundle: {
     says: /would be readable in the store/,
     next: [MAPS, LOGIN, object('Secret', 's', 'a')],
-    // These ways take a bundle from the store, where none has a Secret.
+    // These commands take a bundle from the store, where none has a Secret.
+    notFor: PROMOTIONS,
     for: Object.fromEntries(
-      ['promoteChannel', 'promoteCandidate', 'rollback', 'connect'].map((way) => [way, { next: [MAPS, EXTRA] }]),
+      [...PROMOTIONS, 'rollback', 'connect'].map((command) => [command, { next: [MAPS, EXTRA] }]),
     ),
   },
   removal: { says: /Policy extra.* would be removed/, present: [MAPS, EXTRA], next: [MAPS] },
@@ -148,9 +151,13 @@ const FAULTS = {
     says: /agent would hold in every namespace/,
     next: [MAPS, EVERYWHERE],
     ofSources: { exceptionsWithoutNamespaces: ['agent'] },
+    // A bundle does not show whether its sources had `["*"]`.
+    notFor: ['publishFile', ...PROMOTIONS],
+    for: { publishFile: { ofSources: {} } },
   },
   lostByChannel: {
     says: /prod (would lose|loses) the Deny binding maps/,
+    notFor: ['publish', 'publishFile', 'compile', ...PROMOTIONS],
     async arrange(world) {
       await world.publish([EXTRA], { channel: 'lab' });
       world.project.clusters.prod.channel = 'lab';
@@ -164,16 +171,11 @@ const FAULTS = {
   },
   newIdleBinding: {
     says: /new binding advice \(`env=nowhere`\) selects no cluster/,
+    // These report it of their sources, or have done so for the candidate.
+    notFor: ['publish', 'sync', 'promoteCandidate'],
     next: [MAPS, warningIn('env=nowhere')],
   },
   failingPolicy: { says: /typo would refuse every request/, next: [MAPS, FAILING] },
-  failingCanary: {
-    says: /typo would refuse every request/,
-    next: [MAPS, FAILING],
-    arrange: async (world) => void (await world.publish([MAPS, FAILING], { candidate: { clusters: ['dev'] } })),
-    // A shadow cannot replace a canary, and a cluster that changes its channel gets no canary.
-    for: { syncShadow: { arrange: () => ({}) }, connect: { next: [MAPS] } },
-  },
   undoneRollback: {
     says: /stable has rolled back/,
     watches: ['channels/'],
@@ -194,6 +196,7 @@ const FAULTS = {
   },
   replacedFile: {
     says: /published as a file, and these sources replace it/,
+    notFor: ['publishFile', ...PROMOTIONS],
     before: (world) => world.publish([MAPS], { isFromFile: true }),
   },
 };
@@ -202,8 +205,8 @@ function raise(error) {
   throw error;
 }
 
-/** Runs a way with a fault, and names the outcome as the table does. */
-async function outcomeOf(way, fault) {
+/** Runs a command with a fault, and names the outcome as the table does. */
+async function outcomeOf(command, fault) {
   const { says, present = [MAPS], next = [MAPS, EXTRA], before, arrange, relabels, watches, ofSources } = fault;
   const world = await createWorld({
     prod: { labels: { env: 'prod' }, facts: 'snapshot', secretParams: true },
@@ -212,7 +215,7 @@ async function outcomeOf(way, fault) {
   await world.publish(present);
   await world.connect('prod');
   await before?.(world);
-  await WAYS[way].prepare?.(world, { present, next });
+  await COMMANDS[command].prepare?.(world, { present, next });
   const machine = await arrange?.(world);
   world.tick();
 
@@ -220,7 +223,7 @@ async function outcomeOf(way, fault) {
   const warn = (text) => messages.push(text);
   const stored = await documentsIn(world, watches);
   const { compiled, bundle } = await build(next);
-  const error = await WAYS[way]
+  const error = await COMMANDS[command]
     .run(world.fleet({ notify: warn, ...machine }), { compiled, bundle: { ...bundle, ...ofSources }, relabels, warn })
     .then(
       () => undefined,
@@ -234,10 +237,33 @@ async function outcomeOf(way, fault) {
 }
 
 describe.each(Object.entries(GUARDS))('the guard %s', (guard, cells) => {
-  it.each(Object.entries(cells))('for %s: %s', async (way, action) => {
-    const fault = FAULTS[guard];
-    expect(await outcomeOf(way, { ...fault, ...fault.for?.[way] })).toBe(action);
+  const fault = FAULTS[guard];
+
+  it.each(Object.keys(COMMANDS))('for %s', async (command) => {
+    const action = fault.notFor?.includes(command) ? 'off' : cells[COMMANDS[command].way ?? 'publish'];
+    expect(await outcomeOf(command, { ...fault, ...fault.for?.[command] })).toBe(action);
   });
+});
+
+it.each(['publish', 'publishFile', 'compile', 'sync', ...PROMOTIONS])(
+  '%s does not bring a policy that refuses everything from a canary to the other clusters',
+  async (command) => {
+    const arrange = async (world) =>
+      void (await world.publish([MAPS, FAILING], { candidate: { clusters: ['dev'] } }));
+    expect(await outcomeOf(command, { ...FAULTS.failingPolicy, arrange })).toBe('stop');
+  },
+);
+
+it('`facts push` warns if the function cannot decrypt its Secrets', async () => {
+  const fault = {
+    says: /cannot decide login with this snapshot.*`sealingKey`/,
+    present: [MAPS, LOGIN],
+    next: [MAPS, LOGIN, EXTRA],
+    async arrange(world) {
+      world.project.sealingKey = (await createSealingKey()).publicKey;
+    },
+  };
+  expect(await outcomeOf('pushFacts', fault)).toBe('warn');
 });
 
 it('only a function that could not read it keeps a rollback from writing', () => {

@@ -26,6 +26,10 @@ it.each([
   [{ action: 'canary', target: 'env in (a, b)' }, [`${SYNC}|--allow-deletion|--selector=env in (a, b)`]],
   [{ action: 'canary', target: TEXT }, [`${SYNC}|--allow-deletion|--selector=${TEXT}`]],
   [{ action: 'shadow' }, [`${SYNC}|--allow-deletion|--shadow`]],
+  [
+    { action: 'promote', republish: true, 'allow-deletion': true },
+    ['promote|--allow-deletion|--republish|--|stable', `${SYNC}|--refresh`],
+  ],
   [{ action: 'promote' }, ['promote|--|stable', `${SYNC}|--refresh`]],
   [
     { action: 'promote', target: 'a b', 'allow-any-loss': true },
