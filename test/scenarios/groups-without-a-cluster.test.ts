@@ -151,7 +151,8 @@ const connected = (more = {}) =>
 
 it.each([
   ['', 'kube-system', 0],
-  ['excludedNamespaces: [infra]', 'kube-system', 1],
+  ['excludedNamespaces: [infra]', 'kube-system', 0],
+  ['excludedNamespaces: [kube-node-lease]', 'kube-system', 1],
   ['excludedNamespaces: [infra]', 'infra', 0],
   ['service: guard/postern', 'guard', 0],
 ])('check of a cluster with {%s}, in %s, ends with %i', async (settings, namespace, code) => {

@@ -8,6 +8,7 @@ import { readBy } from '#engine/schema';
 import { isObject } from '#engine/values';
 import { isName } from '#runtime/bundle';
 import { publicKeyOf } from './credentials.ts';
+import { keepingSystemNamespaces } from './excluded-namespaces.ts';
 import { DECLARED_CLUSTER, type DeclaredCluster } from './schema.ts';
 
 type Clusters = Readonly<Record<string, DeclaredCluster>>;
@@ -91,7 +92,7 @@ export function withDefaultSettings(clusters: Clusters, defaults: DeclaredCluste
       name,
       withCredentials({
         ...defaults,
-        ...own,
+        ...keepingSystemNamespaces(own, defaults.excludedNamespaces),
         ...(defaults.labels && { labels: { ...defaults.labels, ...own.labels } }),
       }),
     ]),

@@ -3,6 +3,7 @@ export { type Checkout, COMMIT, type Commit, checkoutOf } from './checkout.ts';
 export { withDefaultSettings } from './cluster-files.ts';
 export { type ClusterCredential, generationIn, publicKeyOf, tokenVariable } from './credentials.ts';
 export { declareClusters, declareFields, declareLabel, declareTimeout, declareUrl } from './declare.ts';
+export { keepingSystemNamespaces } from './excluded-namespaces.ts';
 export { callFromHere } from './function-url.ts';
 export { defaultBranchOf, remoteOf, repositoryOf } from './git.ts';
 export { ignoredFiles, isAddable, keepOutOfGit, privatePathFor, RESERVE_FILE } from './ignored.ts';

@@ -13,6 +13,7 @@ import { openStore } from '#runtime/settings/open-store.ts';
 import { type BrokenClusters, type Emergency, usableSettings } from './broken.ts';
 import { withClusterFiles, withDefaultSettings } from './cluster-files.ts';
 import { describeFault } from './describe-fault.ts';
+import { keepingSystemNamespaces } from './excluded-namespaces.ts';
 import { releasedImage } from './released-image.ts';
 import { isKeyAddress, openRemoteSigner, remoteKeyOf } from './remote-signer.ts';
 import { KEY_CHANGE_GUIDE, withRemovedKeys } from './removed-keys.ts';
@@ -59,7 +60,8 @@ export async function loadProject(given: string | undefined, emergency?: Emergen
     throw new InputError(`\`${path}\`: ${faults}. docs/reference/settings.md lists the fields`);
   }
   const folder = dirname(path);
-  const { store, url, certificate, policies, signingKey, out, clusters, clusterDefaults } = read.value;
+  const { store, url, certificate, policies, signingKey, out, clusters } = read.value;
+  const clusterDefaults = read.value.clusterDefaults && keepingSystemNamespaces(read.value.clusterDefaults);
   const clusterFolder = read.value.clusterFolder && resolve(folder, read.value.clusterFolder);
   const declared = clusterFolder
     ? await withClusterFiles(clusters, clusterFolder, (name, message) => broken.set(name, message))
@@ -81,6 +83,7 @@ export async function loadProject(given: string | undefined, emergency?: Emergen
     signingKey: isKeyAddress(signingKey) ? signingKey : resolve(folder, signingKey),
     ...(out && { out: relative('.', resolve(folder, out)) || '.' }),
     ...(clusterFolder && { clusterFolder }),
+    ...(clusterDefaults && { clusterDefaults }),
     clusters: all,
     ...(broken.size > 0 && { broken }),
   };

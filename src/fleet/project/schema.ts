@@ -108,7 +108,7 @@ export const CONNECTION_FIELDS = {
   ),
   excludedNamespaces: v.exactOptional(
     described(
-      'Namespaces without policies: names, or patterns like `openshift-*`. By default kube-system and kube-node-lease.',
+      'Namespaces without policies: names, or patterns like `openshift-*`. kube-system and kube-node-lease stay excluded, unless the list is empty or names one of them.',
       v.array(NAMESPACE),
     ),
   ),

@@ -158,7 +158,7 @@ export async function simulateKeyChanges({ seed, steps, count, removesBlindly = 
       latest++;
       return command(sync);
     },
-    promote: () => move({ kind: 'promote', from: 'stable' }),
+    promote: () => move({ kind: 'promote', from: 'stable', republishes: true }),
     // A rollback writes before it asks the function, so nothing protects it from a key that is not deployed.
     rollback: () => deployed.keys.includes(machine.signer.publicKey) && move({ kind: 'rollback' }),
     connect: () => command((fleet) => connectCluster(fleet, 'lab', {}, { withoutCluster: true })),

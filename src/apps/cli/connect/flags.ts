@@ -33,7 +33,7 @@ export const CONNECTION_FLAGS = {
   exclude: {
     value: 'namespace',
     many: true,
-    help: 'a namespace without policies; default kube-system, kube-node-lease',
+    help: 'a namespace without policies, besides kube-system and kube-node-lease unless it names one of those',
   },
   'secret-params': { help: 'let the function read the Secrets that bindings name as params' },
   channel: { value: 'name', help: 'the channel that the cluster runs; by default that of postern.yaml' },

@@ -36,7 +36,7 @@ export async function platformWarnings(
     ...namespacesWarning(ofAks, {
       code: 'aks-namespaces',
       message: `policies also apply in these namespaces, which have the label ${AKS_LABEL}=aks: ${ofAks.join(', ')}`,
-      help: 'add those of AKS add-ons to `excludedNamespaces`, with kube-system and kube-node-lease',
+      help: 'add those of AKS add-ons to `excludedNamespaces`',
     }),
     ...namespacesWarning(ofOpenShift, {
       code: 'openshift-namespaces',

@@ -266,7 +266,7 @@ function kubeSystemWarning({ excludedNamespaces, failClosed, prefilter }: Connec
     {
       severity: 'warning',
       code: 'kube-system',
-      message: `\`excludedNamespaces\` replaces the default and lacks kube-system, so ${effect}`,
+      message: `\`excludedNamespaces\` lacks kube-system, so ${effect}`,
       help: 'add kube-system and kube-node-lease',
     },
   ];

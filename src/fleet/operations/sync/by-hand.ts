@@ -1,7 +1,7 @@
 /** What a user does to one cluster by hand: connect it, or rotate its token. The user applies the webhooks. */
 
 import { InputError } from '#engine/diagnostics';
-import { credentialsModeOf, type DeclaredCluster, isLeaked, modeOf } from '#fleet/project';
+import { credentialsModeOf, type DeclaredCluster, isLeaked, keepingSystemNamespaces, modeOf } from '#fleet/project';
 import { type Cluster, channelKey, clusterKey, readChannel } from '#runtime/bundle';
 import { type LoadedView, unlessLost } from '../bundles/archive.ts';
 import { byHand } from '../deliver/by-hand.ts';
@@ -70,7 +70,9 @@ async function connect(
   const present = declaredIn(fleet.project, name) ?? (before && declarationOf(fleet.project, name, before));
   if (!present && changes.channel === undefined) await refuseLostSettings(fleet, name);
 
-  const settings = { ...present, ...changes };
+  // A list that 0.17.0 has stored can lack the namespaces that it would gain today.
+  const inherited = keepingSystemNamespaces(present ?? {}, fleet.project.clusterDefaults?.excludedNamespaces);
+  const settings = { ...present, ...keepingSystemNamespaces(changes, inherited.excludedNamespaces) };
   await requireSourceAddress(fleet, [[name, settings]]);
   const isNewContext = changes.context !== undefined;
   const formerView = before && (await readWantedView(fleet, name, before));

@@ -75,7 +75,7 @@ it.each([
   expect(await readdir(join(folder, 'store'))).toEqual([]);
 });
 
-it('a policy that refuses every request stops a bundle, but not a shadow, a flag, or sources', async () => {
+it('a policy that refuses every request stops a bundle and sources, but not a shadow or a flag', async () => {
   const failing = policy('maps', 'object.size > 1');
   const { run, file } = await openProject(failing);
   await run('publish', (await openProject()).file);
@@ -85,7 +85,25 @@ it('a policy that refuses every request stops a bundle, but not a shadow, a flag
   expect(await run('publish', file, '--percent', '10')).toMatchObject(stop);
   expect((await run('publish', file, '--shadow')).code).toBe(0);
   expect((await run('publish', file, '--allow-failing')).code).toBe(0);
-  expect((await (await openProject(failing)).run('publish')).code).toBe(0);
+  expect(await (await openProject(failing)).run('publish')).toMatchObject(stop);
+});
+
+it('`compile --publish` stops where `publish` does, and takes the same flags', async () => {
+  const { folder, run } = await openProject([...policy('maps'), ...policy('others')]);
+  await run('publish');
+  const compile = async (manifests, ...flags) => {
+    await writeFile(join(folder, 'all.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifests }));
+    return run('compile', '--publish', join(folder, 'store'), ...flags);
+  };
+  const stopFor = (flag) => ({ code: 2, err: expect.stringContaining(`add \`${flag}\``) });
+
+  expect(await compile(policy('maps'))).toMatchObject(stopFor('--allow-deletion'));
+  expect((await compile(policy('maps'), '--allow-deletion')).code).toBe(0);
+  await run('rollback');
+  expect(await compile(policy('maps'), '--allow-deletion')).toMatchObject(stopFor('--republish'));
+  expect((await compile(policy('maps'), '--allow-deletion', '--republish')).code).toBe(0);
+  expect(await compile(policy('maps', 'object.size > 1'))).toMatchObject(stopFor('--allow-failing'));
+  expect((await compile(policy('maps', 'object.size > 1'), '--allow-failing')).code).toBe(0);
 });
 
 it('warns of the help and the severities that only a publication of the sources adds', async () => {

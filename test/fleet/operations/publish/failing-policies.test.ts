@@ -100,7 +100,7 @@ it('a promotion of a shadow stops too, unless that is overruled, and a rollback 
   await world.sync([policy('maps')]);
   await world.sync([policy('maps'), FAILING], { isShadow: true });
 
-  await expect(world.move({ kind: 'promote', from: 'stable' })).rejects.toThrow('--allow-failing');
+  await expect(world.move({ kind: 'promote', from: 'stable', allowFailing: false })).rejects.toThrow('--allow-failing');
   const { channel } = await world.move({ kind: 'promote', from: 'stable', allowFailing: true });
 
   await world.sync([policy('maps')]);

@@ -9,7 +9,7 @@ const MAPS = policy('maps');
 const FAILING = policy('typo', 'object.dta.owner != ""');
 const selecting = (clusters, name = 'advice') =>
   policy(name, NOT_BAD, { clusters, binding: { validationActions: ['Warn'] } });
-const GUARDED = { allowAnyLoss: false };
+const GUARDED = { allowAnyLoss: false, allowFailing: false, republishes: false };
 const FILE = { ...GUARDED, isFromFile: true };
 
 let world: Awaited<ReturnType<typeof createWorld>>;
@@ -29,7 +29,7 @@ it.each([
     change: 'a binding that goes idle with --allow-any-loss',
     present: [MAPS, selecting('env')],
     next: [MAPS, selecting('env=x')],
-    flags: {},
+    flags: { ...GUARDED, allowAnyLoss: true },
   },
   { change: 'a failing policy that the channel has', present: [FAILING], next: [FAILING, MAPS], flags: FILE },
   {
@@ -50,18 +50,36 @@ it.each([
   expect((await world.publish(next, flags)).warnings).toEqual([]);
 });
 
-it.each([
-  { change: 'a failing policy', present: [MAPS], next: [MAPS, FAILING], warning: 'typo would refuse every request' },
-  {
-    change: 'a binding that goes idle',
-    present: [MAPS, selecting('env')],
-    next: [MAPS, selecting('env=x')],
-    warning: 'the binding advice would apply to no cluster',
-  },
-])('$change gets exactly one warning', async ({ present, next, warning }) => {
-  await world.publish(present);
+it('a failing policy for a custom resource gets a warning, because a cluster may lack that resource', async () => {
+  const resourceRules = [
+    { apiGroups: ['example.com'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['widgets'] },
+  ];
+  const paramKind = { apiVersion: 'example.com/v1', kind: 'Allowance' };
+  const failing = policy('widgets', 'params.size > 0', {
+    spec: { matchConstraints: { resourceRules }, paramKind },
+    binding: { paramRef: { name: 'a', parameterNotFoundAction: 'Deny' } },
+  });
+  await world.publish([MAPS]);
 
-  expect((await world.publish(next, GUARDED)).warnings).toEqual([expect.stringContaining(warning)]);
+  expect((await world.publish([MAPS, failing], GUARDED)).warnings).toEqual([
+    expect.stringContaining('widgets would refuse every request'),
+  ]);
+});
+
+it.each([
+  ['sources from sources', {}, {}, 'published'],
+  ['a file from a file', { isFromFile: true }, { isFromFile: true }, 'published'],
+  ['sources from a file', { isFromFile: true }, {}, 'add `--allow-any-loss`'],
+  ['a sync from a file', { isFromFile: true }, { command: 'sync' }, 'add `--allow-any-loss`'],
+  ['sources from a file, with --allow-any-loss', { isFromFile: true }, { allowAnyLoss: true }, 'published'],
+])('whether --allow-deletion lets %s take a policy away', async (_, present, next, expected) => {
+  await world.publish([MAPS, policy('extra')], present);
+
+  const outcome = await world
+    .publish([MAPS], { ...GUARDED, allowDeletion: true, ...next })
+    .then(() => 'published', String);
+
+  expect(outcome).toContain(expected);
 });
 
 it('a change of labels is not stopped by what a running shadow would do', async () => {
@@ -95,7 +113,9 @@ it('a failing canary may get more clusters as a canary', async () => {
   await world.publish([MAPS]);
   await world.publish([MAPS, FAILING], { candidate: { clusters: ['dev'] } });
 
-  expect((await world.publish([MAPS, FAILING], { candidate: { clusters: ['dev', 'prod'] } })).warnings).toEqual([]);
+  expect(
+    (await world.publish([MAPS, FAILING], { ...GUARDED, candidate: { clusters: ['dev', 'prod'] } })).warnings,
+  ).toEqual([]);
 });
 
 it('a sync that restores a lost bundle is not stopped by a failing policy in it', async () => {
@@ -118,10 +138,10 @@ it('a canary does not undo the rollback of labels outside of it', async () => {
   await world.publish([MAPS]);
   await world.move({ kind: 'rollback' });
   const warningsFor = async (cluster) =>
-    (await world.publish([MAPS, selecting('env')], { candidate: { clusters: [cluster] } })).warnings;
+    (await world.publish([MAPS, selecting('env')], { ...GUARDED, candidate: { clusters: [cluster] } })).warnings;
 
   expect(await warningsFor('dev')).toEqual([]);
-  expect(await warningsFor('prod')).toEqual([expect.stringContaining('rolled back the labels of prod')]);
+  await expect(warningsFor('prod')).rejects.toThrow('rolled back the labels of prod');
 });
 
 it.each([
@@ -154,13 +174,19 @@ it('`connect` warns of a failing policy only the first time', async () => {
 });
 
 it.each([
-  { fleet: 'no cluster yet', clusters: {}, selector: undefined, count: 1 },
-  { fleet: 'a cluster that it selects', clusters: { prod: { labels: { env: 'prod' } } }, selector: 'env', count: 1 },
-  { fleet: 'no cluster that it selects', clusters: { prod: { labels: { env: 'prod' } } }, selector: '!env', count: 0 },
-])('with $fleet, a failing binding gets $count warnings', async ({ clusters, selector, count }) => {
+  { fleet: 'no cluster yet', clusters: {}, selector: undefined, stops: true },
+  { fleet: 'a cluster that it selects', clusters: { prod: { labels: { env: 'prod' } } }, selector: 'env', stops: true },
+  {
+    fleet: 'no cluster that it selects',
+    clusters: { prod: { labels: { env: 'prod' } } },
+    selector: '!env',
+    stops: false,
+  },
+])('with $fleet, a failing binding stops: $stops', async ({ clusters, selector, stops }) => {
   world.project.clusters = clusters;
 
-  const { warnings } = await world.publish([policy('typo', 'object.dta.owner != ""', { clusters: selector })]);
+  const failing = policy('typo', 'object.dta.owner != ""', { clusters: selector });
+  const outcome = await world.publish([failing], GUARDED).then(() => 'published', String);
 
-  expect(warnings).toHaveLength(count);
+  expect(outcome).toContain(stops ? 'typo would refuse every request' : 'published');
 });

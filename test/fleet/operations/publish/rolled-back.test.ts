@@ -13,6 +13,13 @@ beforeEach(async () => {
   await world.publish([GOOD]);
 });
 
+/** Publishes without `--republish`, and lists the objection to that, if any. */
+const objectionsTo = (manifests) =>
+  world.publish(manifests, { republishes: false }).then(
+    () => [],
+    ({ message }) => [message],
+  );
+
 const withdraw = async (manifests, more) => {
   const { channel } = await world.publish(manifests, more);
   await world.move({ kind: 'rollback' });
@@ -20,44 +27,47 @@ const withdraw = async (manifests, more) => {
 };
 
 it.each([
-  { next: 'the same change beside another', manifests: [BAD, OTHER], warnings: BROUGHT_BACK },
-  { next: 'a correction', manifests: [FIXED], warnings: [] },
-  { next: 'only another change', manifests: [GOOD, OTHER], warnings: [] },
-])('after a rollback, $next is judged object by object', async ({ manifests, warnings }) => {
+  { next: 'the same change beside another', manifests: [BAD, OTHER], objections: BROUGHT_BACK },
+  { next: 'a correction', manifests: [FIXED], objections: [] },
+  { next: 'only another change', manifests: [GOOD, OTHER], objections: [] },
+])('after a rollback, $next is judged object by object', async ({ manifests, objections }) => {
   await withdraw([BAD]);
 
-  expect((await world.publish(manifests)).warnings).toEqual(warnings);
+  expect(await objectionsTo(manifests)).toEqual(objections);
 });
 
 it('a canary that was rolled back counts, also after another publish', async () => {
   await withdraw([BAD], { candidate: { clusters: ['prod'] } });
   await world.publish([GOOD, OTHER]);
 
-  expect((await world.publish([BAD, OTHER])).warnings).toEqual(BROUGHT_BACK);
+  expect(await objectionsTo([BAD, OTHER])).toEqual(BROUGHT_BACK);
 });
 
 it('going back to what the rollback restored does not undo it', async () => {
   await withdraw([GOOD, OTHER]);
   await world.publish([FIXED]);
 
-  expect((await world.publish([GOOD])).warnings).toEqual([]);
+  expect(await objectionsTo([GOOD])).toEqual([]);
 });
 
-it('any change counts while the withdrawn bundle is lost', async () => {
+it('any change counts while the withdrawn bundle is lost, until one was published', async () => {
   world.lost.add(bundleKey(await withdraw([BAD])));
 
-  expect((await world.publish([FIXED])).warnings).toEqual(BROUGHT_BACK);
+  expect(await objectionsTo([FIXED])).toEqual(BROUGHT_BACK);
+
+  await world.publish([FIXED], { republishes: true });
+  expect(await objectionsTo([FIXED, OTHER])).toEqual([]);
 });
 
 it.each([
-  { next: 'the same change', manifests: [BAD, OTHER], warnings: BROUGHT_BACK },
-  { next: 'another change', manifests: [GOOD, OTHER], warnings: [] },
-])('without the earlier revisions, $next is judged by the withdrawn bundle', async ({ manifests, warnings }) => {
+  { next: 'the same change', manifests: [BAD, OTHER], objections: BROUGHT_BACK },
+  { next: 'another change', manifests: [GOOD, OTHER], objections: [] },
+])('without the earlier revisions, $next is judged by the withdrawn bundle', async ({ manifests, objections }) => {
   await withdraw([BAD]);
   await world.publish([FIXED]);
   for (const revision of [2, 3]) world.lost.add(`channels/stable/${revision}.json`);
 
-  expect((await world.publish(manifests)).warnings).toEqual(warnings);
+  expect(await objectionsTo(manifests)).toEqual(objections);
 });
 
 it('a revision remembers rollbacks until a sync settles them, and withdrawn bundles until they come back', async () => {

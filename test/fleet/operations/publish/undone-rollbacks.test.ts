@@ -16,29 +16,41 @@ beforeEach(async () => {
   await world.move({ kind: 'rollback' });
 });
 
+/** Publishes without `--republish`, and lists the objection to that, if any. */
+const objectionsTo = (manifests) =>
+  world.publish(manifests, { republishes: false }).then(
+    () => [],
+    ({ message }) => [message],
+  );
+
 it('a change that was published again is no longer called rolled back', async () => {
-  expect((await world.publish([SECOND, OTHER])).warnings).toHaveLength(1);
+  expect(await objectionsTo([SECOND, OTHER])).toEqual([expect.stringContaining('add `--republish`')]);
+  await world.publish([SECOND, OTHER], { republishes: true });
   await world.publish([THIRD, OTHER]);
 
-  expect((await world.publish([SECOND, OTHER])).warnings).toEqual([]);
+  expect(await objectionsTo([SECOND, OTHER])).toEqual([]);
 });
 
-it('a promotion warns only the first time too, and again after a second rollback', async () => {
+it('a promotion needs the flag only the first time too, and again after a second rollback', async () => {
   const promote = async (manifests) => {
     await world.publish(manifests, { channel: 'lab' });
-    return (await world.move({ kind: 'promote', from: 'lab', channel: 'stable' })).warnings.length;
+    const move = (republishes) => world.move({ kind: 'promote', from: 'lab', republishes });
+    return move(false).then(
+      () => false,
+      () => move(true).then(() => true),
+    );
   };
-  expect([await promote([SECOND]), await promote([THIRD]), await promote([SECOND])]).toEqual([1, 0, 0]);
+  expect([await promote([SECOND]), await promote([THIRD]), await promote([SECOND])]).toEqual([true, false, false]);
 
   await world.move({ kind: 'rollback' });
-  expect(await promote([SECOND])).toBe(1);
+  expect(await promote([SECOND])).toBe(true);
 });
 
-it('each part of a change gets its own first warning', async () => {
+it('each part of a change needs the flag once', async () => {
   await world.publish([SECOND]);
   await world.publish([THIRD]);
 
-  expect((await world.publish([SECOND, OTHER])).warnings).toEqual([
+  expect(await objectionsTo([SECOND, OTHER])).toEqual([
     expect.stringMatching(
       /has rolled back ValidatingAdmissionPolicy other, ValidatingAdmissionPolicyBinding other, and/,
     ),
