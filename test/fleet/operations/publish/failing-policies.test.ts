@@ -87,7 +87,7 @@ it('a project that has published one can still sync, but not add another', async
   const world = await createWorld({ prod: {} });
   await makeMove(
     world.fleet(),
-    { kind: 'publish', channel: 'stable', ...(await build([FAILING])) },
+    { kind: 'publish', channel: 'stable', allowFailing: true, ...(await build([FAILING])) },
     { warn: () => {} },
   );
 
