@@ -66,6 +66,7 @@ export { manifestText } from './objects/manifest-text.ts';
 export { namespaceObjectsFor } from './objects/objects.ts';
 export { type Suspension, suspendCluster } from './objects/suspend.ts';
 export { tokenSecretIn } from './objects/token-secret.ts';
+export { findOpenShiftExclusions } from './observe/openshift.ts';
 export { throughGate } from './publish/gate.ts';
 export type { BundleToPublish, Intent } from './publish/intent.ts';
 export { makeMove } from './publish/make-move.ts';

@@ -45,6 +45,8 @@ export interface CreateOptions {
   /** The version of the Node that runs, such as `20.19.0`. */
   readonly nodeVersion: string;
   readonly contexts: readonly string[];
+  /** The `excludedNamespaces` of those contexts that need some. */
+  readonly exclusions?: ReadonlyMap<string, readonly string[]>;
   readonly prefilter?: boolean;
   /** The folder for the manifests of `sync`, from that of the project. */
   readonly out?: string | undefined;
@@ -110,7 +112,11 @@ export async function createProject(folder: string, options: CreateOptions): Pro
     hasCertificate: platform.hasCertificate,
     prefilter: options.prefilter,
   };
-  await writeNew(folder, PROJECT_FILE, projectText({ ...values, ...fields, contexts: isGitOps ? [] : contexts }));
+  await writeNew(
+    folder,
+    PROJECT_FILE,
+    projectText({ ...values, ...fields, contexts: isGitOps ? [] : contexts, exclusions: options.exclusions }),
+  );
 
   return {
     steps: [

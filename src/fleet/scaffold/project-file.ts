@@ -12,6 +12,8 @@ interface Fields
   readonly sealingKey: string | undefined;
   /** Contexts of the kubeconfig. */
   readonly contexts: readonly string[];
+  /** The `excludedNamespaces` of those contexts that need some. */
+  readonly exclusions?: ReadonlyMap<string, readonly string[]> | undefined;
   readonly clusterFolder: string | undefined;
   readonly prefilter?: boolean | undefined;
 }
@@ -72,9 +74,10 @@ ${clustersText(fields)}`,
   return `${sections.filter(Boolean).join('\n\n')}\n`;
 }
 
-function clustersText({ contexts, service }: Fields): string {
+function clustersText({ contexts, exclusions, service }: Fields): string {
   const via = service && { service: `${service.namespace}/${service.name}` };
-  const row = (name: string, context: string): string => `  ${inline(name)}: ${inline({ context, ...via })}`;
+  const row = (name: string, context: string): string =>
+    `  ${inline(name)}: ${inline({ context, ...via, excludedNamespaces: exclusions?.get(context) })}`;
   if (contexts.length === 0) return `# clusters:\n# ${row('prod', 'prod')}`;
   const rows = new Map<string, string>();
   for (const context of new Set(contexts)) {

@@ -21,6 +21,20 @@ async function verdictWith(connected) {
   return world.verdict('prod', 'ConfigMap', 'bad');
 }
 
+it.each([
+  [undefined, ['kube-system', 'kube-node-lease', 'b']],
+  [['a'], ['kube-system', 'kube-node-lease', 'b']],
+  [['kube-node-lease'], ['kube-node-lease', 'b']],
+])('after the list %j, `--exclude b` excludes %j', async (excludedNamespaces, expected) => {
+  const own = await createWorld();
+  await own.publish([policy('maps')]);
+  await own.connect('edge', excludedNamespaces && { excludedNamespaces });
+
+  const { plan } = await own.connect('edge', { excludedNamespaces: ['b'] });
+
+  expect(plan.connection.excludedNamespaces).toEqual(expected);
+});
+
 it('two runs write the same file, so the first one can still be applied', async () => {
   const [first, second] = [
     await connectCluster(world.fleet(), 'prod', {}),

@@ -201,3 +201,10 @@ export const NO_ACCESS = {
   get: refuse,
   dryRun: async () => ({ isAdmitted: false, text: 'no such context' }),
 };
+
+/** Gives a cluster the mark by which postern recognizes OpenShift, and one of its namespaces. */
+export function markAsOpenShift({ objects, put }) {
+  const system = objects.get('Namespace kube-system');
+  const annotations = { 'openshift.io/sa.scc.uid-range': '1000000000/10000' };
+  put({ ...system, metadata: { ...system.metadata, annotations } }, namespace('openshift-etcd'));
+}

@@ -103,7 +103,7 @@ async function readClusterPolicies(project: Project, cluster: string, io: Io): P
 }
 
 const REUSE_HINT =
-  'kept the token and the key that the cluster had; if they may have leaked, remove them first (docs/guides/fleet.md#add-a-cluster)';
+  "kept the key and the token that the cluster's webhooks use; if they may have leaked, delete those webhooks and the cluster's entry, and join again";
 const AKS_HINT =
   'warning: the API server of AKS calls only webhooks inside its cluster: run this again with --local-copy';
 const NO_IMAGE_HINT = `warning: the cluster gets no sender (postern's Pod), so \`postern status\` cannot verify it from elsewhere: ${NO_IMAGE}`;

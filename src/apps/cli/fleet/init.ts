@@ -1,8 +1,10 @@
 /** `postern init`: makes the folder in which people look after a fleet. */
 import { join, relative } from 'node:path';
 import { packageFolder } from '#authoring/files';
-import { type ExitCode, shellCommand } from '#authoring/output';
+import { type ExitCode, type Io, shellCommand } from '#authoring/output';
+import { kubectlClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
+import { findOpenShiftExclusions } from '#fleet/operations';
 import { defaultBranchOf, PROJECT_FILE, remoteOf, SECRETS } from '#fleet/project';
 import { PROJECT_CERTIFICATE_DAYS, selfSigned } from '#fleet/project/self-signed.ts';
 import { CI_NAMES, type Created, createProject, PLATFORM_NAMES, type Upgraded, upgradeProject } from '#fleet/scaffold';
@@ -103,12 +105,25 @@ export const init: Verb = defineVerb({
       out: args.text('out'),
       isGitOps: args.given('gitops'),
       contexts: args.texts('context'),
+      exclusions: await findExclusions(args.given('gitops') ? [] : args.texts('context'), io),
       certify: (hosts) => selfSigned(hosts, io.now(), PROJECT_CERTIFICATE_DAYS),
     });
     io.out(createdText(folder, created));
     return 0;
   },
 });
+
+/** Returns the `excludedNamespaces` of each context that leads to OpenShift. With `--gitops`, `join` writes them. */
+async function findExclusions(contexts: readonly string[], io: Io): Promise<ReadonlyMap<string, readonly string[]>> {
+  const found = new Map<string, readonly string[]>();
+  const lookAt = async (context: string): Promise<void> => {
+    const names = await findOpenShiftExclusions(kubectlClient(io, context));
+    if (names) found.set(context, names);
+  };
+  // An empty context would mean the current one. `createProject` refuses it.
+  await Promise.all(contexts.filter((context) => context.trim() !== '').map(lookAt));
+  return found;
+}
 
 function upgradedText(folder: string, { merged, patch }: Upgraded): string {
   const lines = [

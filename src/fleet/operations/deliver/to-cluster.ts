@@ -7,19 +7,23 @@ import { inspectCluster, refuseUndeliverable } from '../plan/in-cluster.ts';
 import { readRenderInput } from '../plan/input.ts';
 import { observeWithAccess } from '../plan/observation.ts';
 import { withOneListing } from '../plan/one-listing.ts';
+import { refuseUnlistedOpenShift } from '../plan/platform-namespaces.ts';
 import { requireSwitchRights } from '../plan/present.ts';
-import { refuseRestoredStore } from '../plan/restored-store.ts';
+import { hasUnknownToken, refuseRestoredStore } from '../plan/restored-store.ts';
 import { listSuspendedBindings } from '../plan/suspended-bindings.ts';
 import { applyPlan } from './apply.ts';
 import type { Delivery, DeliveryResult } from './delivery.ts';
+import { claimOwnNamespace } from './own-namespace.ts';
 
 export const TO_CLUSTER: Delivery<DeliveryResult> = {
   async observe(fleet, asked, before, channel) {
     const client = withOneListing(fleet.cluster(asked.settings.context ?? asked.name));
     const known = await observeWithAccess(readingWith(client, fleet), asked, before, { checksOwner: true });
 
-    // The former owner knows the token in use, and would still take the cluster for its own.
-    const needsNewToken = known.isTakenOver && asked.credentials.kind === 'derived';
+    // The former owner knows the token in use, and would still take the cluster for its own. A restored store
+    // would give the cluster a token back that was revoked since the backup.
+    const hasUnfitToken = known.isTakenOver || hasUnknownToken(before, known.observed.installed);
+    const needsNewToken = hasUnfitToken && asked.credentials.kind === 'derived';
     const request = needsNewToken ? { ...asked, rotates: true } : asked;
     const input = await readRenderInput(
       fleet,
@@ -39,11 +43,17 @@ export const TO_CLUSTER: Delivery<DeliveryResult> = {
 
   async check(fleet, plan) {
     await refuseUndeliverable(fleet, plan);
+    await refuseUnlistedOpenShift(fleet, plan);
     if (!plan.request.isDryRun)
       await requireSwitchRights(fleet.cluster(plan.connection.context), plan, plan.changes.webhooks);
   },
 
-  deliver: applyPlan,
+  async deliver(fleet, plan, planner) {
+    // A promotion, a rollback and a refresh deliver only what follows from a revision. The namespace comes first, because
+    // the new policies might deny it.
+    const claimed = plan.request.keepsSuspensions ? plan : await claimOwnNamespace(fleet, plan);
+    return applyPlan(fleet, claimed, planner);
+  },
 };
 
 function readingWith(client: ClusterClient | undefined, fleet: Fleet): Fleet {

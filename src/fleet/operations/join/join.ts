@@ -13,6 +13,7 @@ import { declaredIn, OWN_NAMESPACE } from '../documents/connection.ts';
 import { changesFor, indexObjects, namespaceObjectsFor } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, secretField, TOKEN_SECRETS, tokenSecretIn } from '../objects/token-secret.ts';
 import { type DirectObservation, observe } from '../observe/directly.ts';
+import { openShiftExclusions } from '../observe/openshift.ts';
 import { LOCAL_HOST, LOCAL_TLS_SECRET } from '../pods/local-copy.ts';
 import { SENDER_KEY_FILE, senderKey } from '../pods/sender.ts';
 import { refuseOldVersion } from '../render/guards.ts';
@@ -43,7 +44,8 @@ export interface Joined extends Pick<OwnSecrets, 'isStillRotating'>, Pick<FluxOb
   /** The fields for the cluster's entry in `postern.yaml`. */
   readonly fields: DeclaredCluster;
   /**
-   * Whether credentials in the cluster are reused although Git had none, such as those that a `disconnect` has ended.
+   * Whether the credentials of the cluster's webhooks are reused although Git had none. A `disconnect --force` may have
+   * revoked those.
    */
   readonly isReusing: boolean;
   /** The uid that Git had for it, if this is another cluster. */
@@ -60,7 +62,7 @@ export interface Joined extends Pick<OwnSecrets, 'isStillRotating'>, Pick<FluxOb
 
 /**
  * Gives a cluster its token, its key and, if it has Flux, the objects that apply its folder. It keeps credentials that
- * exist. The caller writes the returned `fields` into `postern.yaml`.
+ * Git or the webhooks have. The caller writes the returned `fields` into `postern.yaml`.
  *
  * Throws `InputError`, for example if the cluster belongs to another project, has joined under another name, or has
  * another uid than Git has for it.
@@ -102,10 +104,13 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   // token and a key: without a key, it would keep the token and add a key. So in that case it is shown no token,
   // neither that of the Secret nor those in the webhooks' URLs (`inUse`), and makes both anew.
   const discardsToken = owner !== undefined && !key;
-  const found = discardsToken
+  const inCluster = discardsToken
     ? { token: undefined, key, inUse: [] }
     : { token: existingToken, key, inUse: installed.tokens };
-  await refuseOtherName(project, request, found);
+  await refuseOtherName(project, request, inCluster);
+  // Credentials that neither Git nor a webhook has may be those that a `disconnect` has revoked.
+  const areAbandoned = !declared.credentials?.length && installed.tokens.length === 0;
+  const found = areAbandoned ? NO_SECRETS : inCluster;
   const secrets = await ownSecrets(name, found, declared.credentials ?? [], rotates);
 
   // Apply the Secrets and Flux's objects. `repositories` is `undefined` in a cluster without Flux.
@@ -131,6 +136,7 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   const objects = [...namespaces, ...changed, ...fluxToApply];
   if (!request.isPrinted) await applyJoinObjects(client, objects, request);
 
+  const excludedNamespaces = await exclusionsToDeclare(project, name, client, observed);
   const fields = {
     // Only a sync that applies the objects itself needs a context. With `out` in postern.yaml it writes files instead.
     // And the context defaults to the cluster's name.
@@ -138,6 +144,7 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
     ...(kubernetes && { kubernetes }),
     provider: declared.provider ?? provider,
     ...(uid && { uid }),
+    ...(excludedNamespaces && { excludedNamespaces }),
     credentials: secrets.credentials,
     ...(tls && { localCopy: true, localCertificate: secretField(tls, 'ca.crt') || secretField(tls, 'tls.crt') }),
   };
@@ -158,6 +165,20 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   };
 }
 
+/** Returns the `excludedNamespaces` that an OpenShift cluster gets, unless the user has chosen a list for it. */
+async function exclusionsToDeclare(
+  project: Project,
+  name: string,
+  client: ClusterClient,
+  { isOpenShift, kubernetes }: DirectObservation,
+): Promise<string[] | undefined> {
+  const inherited = project.clusterDefaults?.excludedNamespaces;
+  if (!isOpenShift || declaredIn(project, name)?.excludedNamespaces || inherited?.length === 0) return undefined;
+
+  // A cluster's list replaces that of `clusterDefaults`, so it must repeat it.
+  return [...new Set([...(inherited ?? []), ...(await openShiftExclusions(client, kubernetes))])];
+}
+
 /**
  * Returns the other names under which the project lists the cluster with this uid. An entry without a uid is compared
  * by its context. That can be wrong, because a context's name can mean another cluster on another machine.
@@ -169,6 +190,7 @@ function otherNamesOf({ clusters }: Project, { name, context }: JoinRequest, uid
   });
 }
 
+const NO_SECRETS: FoundSecrets = { token: undefined, key: undefined, inUse: [] };
 const KEY_SECRET = referenceOf(senderKey(''));
 const TLS_SECRET: ObjectReference = { ...KEY_SECRET, name: LOCAL_TLS_SECRET };
 

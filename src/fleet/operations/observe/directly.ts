@@ -14,6 +14,7 @@ import type { Connection } from '../documents/connection.ts';
 import { rebuiltFix } from '../hints.ts';
 import { allWebhooks, configurationAsJson, type Installed, installedAmong } from '../objects/installed.ts';
 import { neighboursAmong } from '../objects/neighbours.ts';
+import { isOfOpenShift } from './openshift.ts';
 
 export interface DirectObservation extends ClusterInfo {
   /** The uid of the namespace kube-system; empty where it cannot be read. */
@@ -45,8 +46,7 @@ export async function observe(client: ClusterClient, name: string): Promise<Dire
     uid: stringAt(system[0], 'metadata', 'uid'),
     installed: installedAmong(webhooks, name),
     neighbours: neighboursAmong(webhooks),
-    // OpenShift gives every namespace a range of user ids.
-    isOpenShift: stringAt(system[0], 'metadata', 'annotations', 'openshift.io/sa.scc.uid-range') !== '',
+    isOpenShift: isOfOpenShift(system[0]),
   };
 }
 

@@ -1,15 +1,19 @@
 /**
- * Names the namespaces in which a platform runs its own workloads, and which policies apply to. None is excluded by
- * default: on another platform, a user could create a namespace of that name.
+ * Names the namespaces in which a platform runs its own workloads, and which policies apply to. Only postern.yaml
+ * excludes them, because an export does not see which platform a cluster has.
  */
 
 import { someOf } from '#authoring/output';
 import { type ClusterClient, referenceOf } from '#cluster-client';
 import { AKS_LABEL, excludedNamespacesOf } from '#compiler/webhook';
-import type { Diagnostic } from '#engine/diagnostics';
+import { type Diagnostic, InputError } from '#engine/diagnostics';
 import { isExcluded } from '#engine/webhook';
 import { type Connection, routingOptionsOf } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
 import type { Observation } from '../observe/observation.ts';
+import { OPENSHIFT_NAMESPACES, openShiftExclusions } from '../observe/openshift.ts';
+import { isInIncident } from './incident.ts';
+import type { Plan } from './plan.ts';
 
 /**
  * Warns of the namespaces of AKS or OpenShift that are not excluded from policies. Throws `InputError` when the
@@ -41,13 +45,25 @@ export async function platformWarnings(
     ...namespacesWarning(ofOpenShift, {
       code: 'openshift-namespaces',
       message: `policies also apply where OpenShift runs etcd, the API server and the network: ${someOf(ofOpenShift, 'namespaces')}`,
-      help: `set \`excludedNamespaces: [kube-system, kube-node-lease, ${OPENSHIFT_NAMESPACES.join(', ')}]\``,
+      help: `add ${OPENSHIFT_NAMESPACES.join(' and ')} to \`excludedNamespaces\``,
     }),
   ];
 }
 
-/** OpenShift lets no user request a project with such a name. */
-const OPENSHIFT_NAMESPACES = ['openshift', 'openshift-*'];
+/**
+ * Throws `InputError` if a sync that publishes would deliver policies to an OpenShift cluster that has no
+ * `excludedNamespaces` at all. In an incident, the warning of `platformWarnings` is all that remains.
+ */
+export async function refuseUnlistedOpenShift(fleet: Fleet, plan: Plan): Promise<void> {
+  const { request, observed, connection } = plan;
+  if (!observed.isOpenShift || request.noPublish || request.settings.excludedNamespaces) return;
+  if (await isInIncident(fleet, plan)) return;
+
+  const names = await openShiftExclusions(fleet.cluster(connection.context), observed.kubernetes);
+  throw new InputError(
+    `it was left alone, because policies would apply where OpenShift runs etcd, the API server and the network. Give the cluster \`excludedNamespaces: [${names.join(', ')}]\``,
+  );
+}
 
 function namespacesWarning(names: readonly string[], text: Omit<Diagnostic, 'severity'>): readonly Diagnostic[] {
   return names.length === 0 ? [] : [{ severity: 'warning', ...text }];

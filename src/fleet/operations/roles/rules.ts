@@ -7,6 +7,7 @@ import { RBAC_GROUP, RBAC_RESOURCES } from '#runtime/facts';
 import { FACTS_ACCOUNT, rule, SENDER_ACCOUNT } from '#runtime/facts/reader-rights.ts';
 import { REPORTS_ROLE } from '../audit/report-rights.ts';
 import { AUDIT_ROLE } from '../audit/rights.ts';
+import { OWN_NAMESPACE } from '../documents/connection.ts';
 import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
 import { resourceOf } from '../facts/rights.ts';
 import {
@@ -59,6 +60,7 @@ export const SYNC_RULES: readonly JsonObject[] = [
   ...PLAN_RULES,
   rule(POLICY_GROUP, WEBHOOK_RESOURCES, WRITE, ['postern', LATE, PREFLIGHT, FIRST]),
   rule(POLICY_GROUP, NATIVE_RESOURCES, WRITE),
+  rule('', ['namespaces'], ['create', 'patch'], [OWN_NAMESPACE]),
 ];
 
 /** What a sync needs for native copies of mutations. */

@@ -24,6 +24,8 @@ export interface Refusal {
   readonly text: string;
   /** False if it depends on a param that could not be looked up, or on a resource that the cluster does not serve. */
   readonly isCertain: boolean;
+  /** Set if its cause is that nobody renews the cluster's facts. */
+  readonly isUnrenewed?: true;
 }
 
 const ONCE_SERVED = 'once the cluster serves its resources, ';

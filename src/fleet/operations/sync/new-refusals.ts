@@ -6,6 +6,7 @@
 import pMap from 'p-map';
 import { someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
+import { InputError } from '#engine/diagnostics';
 import { viewOf } from '#engine/policy';
 import { groupBy } from '#engine/values';
 import { type DeclaredCluster, modeOf, type SyncDelivery, wayOf, webhookSettingsOf } from '#fleet/project';
@@ -15,7 +16,9 @@ import { connectionOf, namespacesWithoutPolicies } from '../documents/connection
 import { defaultsForSync } from '../documents/defaults.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { probeCluster } from '../observe/probe.ts';
+import { isInIncident } from '../plan/incident.ts';
 import { isInOutage } from '../plan/outage.ts';
+import type { Plan } from '../plan/plan.ts';
 import { secretsFor } from '../plan/secrets.ts';
 import { failureError } from '../publish/failing-policies.ts';
 import { guardStops } from '../publish/guards.ts';
@@ -39,6 +42,13 @@ export interface ClusterChange {
   readonly next: Channel;
 }
 
+/** What `guardNewRefusals` has found that does not stop the whole sync. */
+export interface NewRefusals {
+  readonly warnings: readonly string[];
+  /** Why a cluster would newly close on facts that nobody renews, by its name. Pass it to `refuseUnrenewedFacts`. */
+  readonly unrenewed: ReadonlyMap<string, string>;
+}
+
 /**
  * Throws `InputError` if a cluster would begin to refuse all requests of some kind. Returns warnings instead where that
  * is in doubt, and for a sync that publishes nothing: it may be what completes a rollback.
@@ -48,21 +58,37 @@ export async function guardNewRefusals(
   request: SyncJob,
   selection: ClusterSelection,
   { channels, plans }: PlannedChannels,
-): Promise<readonly string[]> {
-  if (request.allowFailing || !guardStops('failingPolicy', syncWayOf(request))) return [];
+): Promise<NewRefusals> {
+  if (request.allowFailing || !guardStops('failingPolicy', syncWayOf(request)))
+    return { warnings: [], unrenewed: new Map() };
 
   const findIn = async (change: ClusterChange) =>
-    (await findRefusals(fleet, request, change)).map(({ text, isCertain }) => ({
+    (await findRefusals(fleet, request, change)).map(({ text, isCertain, isUnrenewed }) => ({
       name: change.name,
       text: `${text}${promotionAdvice(fleet, change)}`,
       isCertain,
+      // A rollback restores what the cluster has run before, so it must not be held up.
+      holdsBack: isUnrenewed && change.next.restored === undefined,
     }));
   const refusals = (await pMap(await listChanges(fleet, selection, channels), findIn, IN_PARALLEL)).flat();
 
   const isWithheld = plans.some(({ withheld }) => withheld) && plans.every(({ move }) => move?.isUnchanged ?? true);
   const certain = refusals.filter(({ isCertain }) => isCertain);
   if (certain.length > 0 && !request.noPublish && !isWithheld) throw failureError(refusalLines(certain));
-  return refusalLines(refusals);
+
+  const unrenewed = new Map(certain.filter(({ holdsBack }) => holdsBack).map(({ name, text }) => [name, text]));
+  return { warnings: refusalLines(refusals), unrenewed };
+}
+
+/** Throws `InputError` to leave a cluster alone that `unrenewed` names, unless the sync is needed in an incident. */
+export async function refuseUnrenewedFacts(
+  fleet: Fleet,
+  plan: Plan,
+  unrenewed: NewRefusals['unrenewed'],
+): Promise<void> {
+  const problem = unrenewed.get(plan.request.name);
+  if (problem === undefined || (await isInIncident(fleet, plan))) return;
+  throw new InputError(`it was left alone, because ${problem}. To update it anyway, add \`--allow-failing\``);
 }
 
 /**

@@ -6,11 +6,11 @@ import type { MovePlan } from '../publish/move.ts';
 import { isUnrelatedToCandidate } from '../publish/trial.ts';
 import type { CommitRecorder } from '../rollout/published-commit.ts';
 import { guardHiddenParams } from './hidden-params.ts';
-import { guardNewRefusals } from './new-refusals.ts';
+import { guardNewRefusals, type NewRefusals } from './new-refusals.ts';
 import { type PlannedChannels, planChannels, type SyncJob } from './plan-channels.ts';
 import type { ClusterSelection } from './select-clusters.ts';
 
-export interface Publication extends PlannedChannels {
+export interface Publication extends PlannedChannels, Pick<NewRefusals, 'unrenewed'> {
   readonly moves: readonly MovePlan[];
   /** Why policies are not published. Empty if all are. */
   readonly withheld: string;
@@ -57,7 +57,8 @@ export async function planPublication(
       { ...own, loses: [...own.loses, ...(hidden.lost.get(name) ?? [])] },
     ]),
   );
-  const warnings = [...hidden.warnings, ...(await guardNewRefusals(fleet, request, selection, planned))];
+  const { unrenewed, ...refusals } = await guardNewRefusals(fleet, request, selection, planned);
+  const warnings = [...hidden.warnings, ...refusals.warnings];
 
   const recordCommit = async (): Promise<void> => {
     if (!active || enforcesEverywhere) return commit.published(keepsCandidate);
@@ -67,5 +68,5 @@ export async function planPublication(
     if (move || !active.candidate) await commit.tried(move?.channel.candidate?.digest);
   };
 
-  return { ...planned, gains, plans: [...planned.plans, { warnings }], moves, withheld, recordCommit };
+  return { ...planned, gains, plans: [...planned.plans, { warnings }], moves, withheld, unrenewed, recordCommit };
 }

@@ -7,6 +7,7 @@ import { readClusters } from '../documents/clusters.ts';
 import { Overtaken } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { adoptCommand, rolesCommand } from '../hints.ts';
+import type { Plan } from '../plan/plan.ts';
 import { throughGate } from '../publish/gate.ts';
 import { guardStops } from '../publish/guards.ts';
 import { applyMove, type MovePlan } from '../publish/move.ts';
@@ -21,6 +22,7 @@ import { refuseConflicts } from '../rollout/views.ts';
 import { clusterRequests } from './cluster-requests.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { newChannelWarnings, refuseLostChannels } from './new-channels.ts';
+import { refuseUnrenewedFacts } from './new-refusals.ts';
 import { type SyncJob, type SyncRequest, syncWayOf } from './plan-channels.ts';
 import { type Publication, planPublication } from './plan-publication.ts';
 import { planRemovals, removeFolders } from './remove-folders.ts';
@@ -106,6 +108,7 @@ async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
   const foreseen = requests.map((cluster) => ({
     request: cluster,
     channel: followedChannel(project, cluster, publication.channels),
+    guard: (plan: Plan) => refuseUnrenewedFacts(fleet, plan, publication.unrenewed),
   }));
   const publishes = !isDryRun && moves.some(({ isUnchanged }) => !isUnchanged);
   const { jobs, refused } =

@@ -50,7 +50,7 @@ export async function findUnrenewedFacts(
     `or write \`facts: snapshot\` for the cluster and keep \`postern facts watch ${name}\` running,`,
     'or give those policies `failurePolicy: Ignore`',
   ].join(' ');
-  return [{ text, isCertain: true }];
+  return [{ text, isCertain: true, isUnrenewed: true }];
 }
 
 /** Whether it is certain that any facts come in snapshots. A first test of live facts can still end with them too. */

@@ -145,6 +145,15 @@ describe('a promotion', () => {
     expect(out).toContain(STEP);
   });
 
+  it('does not take the namespaces that a stored list gains for a change', async () => {
+    const world = await createWorld({ prod: { channel: 'late', excludedNamespaces: ['sandbox'] } });
+    await world.sync([MAPS]);
+    await world.sync([MAPS, SECRETS]);
+    world.project.clusters.prod.excludedNamespaces = ['kube-system', 'kube-node-lease', 'sandbox'];
+
+    expect((await run(world, PROMOTE)).out).toContain('prod  enforcing revision 2');
+  });
+
   it('leaves a cluster alone whose Pods would get another image', async () => {
     const world = await createWorld({ prod: { channel: 'late', sender: true } });
     Object.assign(world.project, { store: 's3://bundles', image: 'postern:1' });

@@ -7,6 +7,7 @@ import { secretField } from '#fleet/operations/objects/token-secret.ts';
 import { createSigningKey, readSigningKey, signedStore } from '#runtime/bundle';
 import { build, namespace, policy } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet } from '../exported-fleet.ts';
+import { markAsOpenShift } from '../fake-cluster.ts';
 
 let fleet: Awaited<ReturnType<typeof exportedFleet>>;
 beforeEach(async () => {
@@ -50,10 +51,40 @@ it('a second join, a second sync and a plan without the key change nothing', asy
   expect(fleet.world.writes.slice(count)).toEqual([]);
 });
 
-it('a join says so when it takes credentials that Git does not have', async () => {
-  const [first, second] = [await fleet.join(), await fleet.join()];
+it('credentials that neither Git nor a webhook has are replaced, because they may be revoked', async () => {
+  const [first] = (await fleet.join()).fields.credentials;
   delete fleet.world.project.clusters.prod;
-  expect([first, second, await fleet.join()].map(({ isReusing }) => isReusing)).toEqual([false, false, true]);
+
+  const { fields, isReusing } = await fleet.join();
+
+  expect([fields.credentials.length, isReusing]).toEqual([1, false]);
+  expect(fields.credentials[0].token).not.toBe(first.token);
+  expect(fields.credentials[0].key).not.toBe(first.key);
+  expect((await fleet.join()).objects).toEqual([]);
+});
+
+it('a join says so when it keeps the credentials of webhooks that Git does not have', async () => {
+  await enforce();
+  const { credentials } = declared();
+  delete fleet.world.project.clusters.prod;
+
+  expect(await fleet.join()).toMatchObject({ fields: { credentials }, isReusing: true });
+});
+
+it.each([
+  ['no list', undefined, {}, ['openshift', 'openshift-*']],
+  [
+    'a list for all clusters',
+    { excludedNamespaces: ['kube-system', 'ci'] },
+    {},
+    ['kube-system', 'ci', 'openshift', 'openshift-*'],
+  ],
+  ['a list of its own', undefined, { prod: { excludedNamespaces: ['ci'] } }, undefined],
+])('what a join of OpenShift with %s excludes', async (_, clusterDefaults, clusters, expected) => {
+  Object.assign(fleet.world.project, { clusterDefaults, clusters });
+  markAsOpenShift(fleet.world.cluster('prod'));
+
+  expect((await fleet.join()).fields.excludedNamespaces).toEqual(expected);
 });
 
 it.each([

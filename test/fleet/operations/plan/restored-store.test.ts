@@ -1,5 +1,7 @@
 /** After a restore of the bucket, a sync does not take a promoted policy from a cluster. */
 import { describe, expect, it } from 'vitest';
+import { readCluster } from '#fleet/operations';
+import { installedIn } from '#fleet/operations/objects/installed.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet } from '../exported-fleet.ts';
@@ -38,6 +40,22 @@ async function restoredAfterPromotion() {
 const failuresOf = ({ clusters }) => clusters.map(({ failure }) => failure);
 
 describe('a direct sync', () => {
+  it('does not go back to a token that was revoked since the backup', async () => {
+    const world = await createWorld({ prod: {} });
+    const tokensInUse = async () => (await installedIn(world.cluster('prod').client, 'prod')).tokenDigests;
+    await world.sync(OLD);
+    const [revoked] = await tokensInUse();
+    const restore = await backUp(world);
+    await world.sync(OLD, { rotates: true });
+    await restore();
+
+    expect(failuresOf(await world.sync(OLD, PLAIN))).toEqual([undefined]);
+
+    const { tokens } = await readCluster(world.store, 'prod');
+    expect(tokens).toEqual(await tokensInUse());
+    expect(tokens).not.toContain(revoked);
+  });
+
   it.each([
     ['that publishes to the other channel', {}, [LEFT_ALONE, undefined]],
     ['that publishes nothing', { noPublish: true }, [LEFT_ALONE, LEFT_ALONE]],

@@ -1,6 +1,6 @@
 /** A sync does not close a cluster on facts that nobody renews. */
-import { expect, it } from 'vitest';
-import { diagnose } from '#fleet/operations';
+import { describe, expect, it } from 'vitest';
+import { diagnose, suspendCluster } from '#fleet/operations';
 import { sendFacts } from '#fleet/operations/facts/send.ts';
 import { inEnv, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
 import { createWorld } from '../world.ts';
@@ -69,6 +69,39 @@ it('a cluster that refuses already gets other changes, with the warning', async 
   const { clusters } = await world.sync([reading(), policy('maps')]);
 
   expect(senderWarning(clusters[0])).toContain('refused by frozen');
+});
+
+describe('a sync that publishes nothing', () => {
+  const syncPending = async (arrange, flags) => {
+    const world = await worldWith();
+    await world.sync([policy('maps')]);
+    await world.publish([reading()]);
+    await arrange?.(world);
+    return { world, ...(await world.sync([], { noPublish: true, ...flags })) };
+  };
+  const suspend = (world) => suspendCluster(world.cluster('prod').client, 'prod', world.sleep);
+
+  it('leaves the cluster alone, which still admits compliant requests later', async () => {
+    const { world, clusters } = await syncPending();
+    world.tick(600);
+
+    expect(clusters).toMatchObject([{ actions: [], failure: expect.stringMatching(/left alone.*no sender renews/) }]);
+    expect(await world.verdict('prod', 'ConfigMap', 'good')).toBe('admitted');
+  });
+
+  it.each([
+    ['in an outage', (world) => Object.assign(world, { app: undefined })],
+    ['when it ends a suspension', suspend],
+  ])('only warns %s', async (_, arrange) => {
+    const { clusters, warnings } = await syncPending(arrange);
+
+    expect(clusters[0].failure ?? '').not.toContain('left alone');
+    expect(warnings).toContainEqual(expect.stringMatching(STOPS));
+  });
+
+  it('goes on with --allow-failing', async () => {
+    expect((await syncPending(undefined, { allowFailing: true })).clusters).toMatchObject([{ enforcing: 2 }]);
+  });
 });
 
 it('`connect` says when refusals begin', async () => {
