@@ -58,11 +58,13 @@ it('sync prints the exceptions for verdicts that depend on facts and on the writ
 });
 
 it('join prints the exceptions for its namespace and for the Secrets in it', async () => {
-  const { run, declare, setPolicies } = await openShop();
+  const { run, declare, setPolicies, cluster } = await openShop();
   const owners = policy('owners', HAS_OWNER, on(['namespaces', 'secrets']));
   await declare({ prod: { timeoutSeconds: 25 } });
   await setPolicies(owners);
-  await run('postern sync');
+  // A sync would create the namespace before its policies are enforced.
+  await run('postern publish && postern connect prod && kubectl apply -f prod-webhooks.yaml');
+  await soon(async () => expect(await verdictOn(cluster, object('Secret', 'a'))).toContain("'owners'"));
 
   const output = await run('postern join prod', 2);
   expect(output).toMatch(/denies postern's Namespace postern: .*'owners'/);

@@ -36,23 +36,23 @@ beforeEach(async () => {
   await init('fleet');
 });
 
-it('publish warns before it publishes what was rolled back, but not for a shadow or for another change', async () => {
+it('publish stops before it publishes what was rolled back, but not for a shadow or for another change', async () => {
   const publish = (...flags) => run('publish', '--allow-any-loss', ...flags);
-  const WARNING = /^warning: stable has rolled back .*ValidatingAdmissionPolicy harmful/m;
+  const STOP = { code: 2, err: expect.stringMatching(/stable has rolled back .*Policy harmful.*--republish/) };
   await publish();
   await write('harmful');
   expect((await publish()).err).not.toContain('warning');
   await run('rollback');
 
-  expect((await publish('--dry-run', '--shadow')).err).not.toContain('warning');
-  expect((await publish('--dry-run', '--percent=10')).err).toMatch(WARNING);
+  expect((await publish('--dry-run', '--shadow')).code).toBe(0);
+  expect(await publish('--dry-run', '--percent=10')).toMatchObject(STOP);
   await rm(at('policies/harmful.yaml'));
   await write('other');
-  expect((await publish()).err).not.toContain('warning');
+  expect((await publish()).code).toBe(0);
 
   await write('harmful');
-  expect(await publish()).toMatchObject({ code: 0, err: expect.stringMatching(WARNING) });
-  expect((await publish()).err).not.toContain('warning');
+  expect(await publish()).toMatchObject(STOP);
+  expect([(await publish('--republish')).code, (await publish()).code]).toEqual([0, 0]);
 });
 
 describe('init', () => {
@@ -217,7 +217,7 @@ describe('a channel', () => {
     await write('one');
     await run('publish');
     await rm(at('policies', 'one.yaml'));
-    expect(await run('publish')).toMatchObject({ code: 2, err: expect.stringContaining('--allow-any-loss') });
+    expect(await run('publish')).toMatchObject({ code: 2, err: expect.stringContaining('--allow-deletion') });
     await writeFile(at('policies', 'latest-tag', 'binding.yaml'), '');
     await rm(at('policies', 'latest-tag', 'test', 'tests.yaml'));
     expect(await run('publish')).toMatchObject({
@@ -254,7 +254,8 @@ describe('a channel', () => {
     await run('rollback');
     expect((await run('status')).out).not.toMatch(/candidate/);
     await run('publish', '--shadow');
-    expect((await run('promote', 'stable')).out).toContain('+ ValidatingAdmissionPolicy one');
+    expect(await run('promote', 'stable')).toMatchObject({ code: 2, err: expect.stringContaining('--republish') });
+    expect((await run('promote', 'stable', '--republish')).out).toContain('+ ValidatingAdmissionPolicy one');
     expect((await run('inspect', '--channel', 'stable')).out).toContain('one  ValidatingAdmissionPolicy');
     expect(await run('promote', 'stable')).toMatchObject({ code: 2, err: expect.stringContaining('no candidate') });
   });
