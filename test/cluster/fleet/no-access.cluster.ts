@@ -129,7 +129,7 @@ it('join, canary, shadow, promote, rollbacks, rotate, renew, outage, suspend, le
   await enforcing(4);
   expect(await verdicts('Secret')).toEqual(['admitted', 'admitted']);
   await soon(() => shell.run(`grep '"shadow"' ../function.log | grep prod`));
-  await ci('promote stable');
+  await ci('promote stable --republish');
   await become('Secret', ['denied', 'denied']);
 
   // Two rollbacks, between which prod applies the files of a revision that is gone.
