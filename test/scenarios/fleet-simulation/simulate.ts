@@ -31,7 +31,12 @@ import { createSite, REFRESH_MS } from './site.ts';
 import { createSuspensions } from './suspensions.ts';
 
 const ROUNDS = 12;
-const FLAGS = { '--allow-deletion': 'allowDeletion', '--allow-any-loss': 'allowAnyLoss', '--allow-failing': 'allowFailing', '--republish': 'republishes' };
+const FLAGS = {
+  '--allow-deletion': 'allowDeletion',
+  '--allow-any-loss': 'allowAnyLoss',
+  '--allow-failing': 'allowFailing',
+  '--republish': 'republishes',
+};
 const COMMANDS = [
   [9, { kind: 'sync' }],
   [2, { kind: 'sync', selector: parseSelectorText('ring=0') }],

@@ -1,8 +1,13 @@
 /** Turns what a command asks of the fleet into one request for each cluster. */
 
+import { isDeepStrictEqual } from 'node:util';
+import pMap from 'p-map';
+import { SYSTEM_NAMESPACES } from '#compiler/webhook';
 import { type DeclaredCluster, modeOf, wayOf } from '#fleet/project';
+import { readCluster } from '../documents/clusters.ts';
+import { connectionOf } from '../documents/connection.ts';
 import { askFunction } from '../documents/deployed.ts';
-import type { Fleet } from '../fleet.ts';
+import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import type { SyncJob } from './plan-channels.ts';
 
@@ -18,7 +23,10 @@ export async function clusterRequests(
   const deploysPods = wayOf(delivery).appliesAtOnce && fleet.project.image !== undefined;
   const hasStoreRoutes = deploysPods && (await askFunction(fleet)).kind === 'answered';
 
-  return clusters.map(([name, settings]) => ({
+  const settingsOf = async ([name, settings]: (typeof clusters)[number]) =>
+    [name, keepsSuspensions ? await withStoredExclusions(fleet, name, settings) : settings] as const;
+
+  return (await pMap(clusters, settingsOf, IN_PARALLEL)).map(([name, settings]) => ({
     name,
     settings,
     ...modeOf(fleet.project, settings, delivery),
@@ -32,4 +40,20 @@ export async function clusterRequests(
     isChannelPublished: published.includes(settings.channel ?? fleet.project.channel),
     hasStoreRoutes,
   }));
+}
+
+/**
+ * A list that 0.17.0 has stored can lack the namespaces that the same line of postern.yaml gains today. Nobody has made
+ * that change, so it must not hold up a rollback, a promotion or a refresh. Those keep the stored list.
+ */
+async function withStoredExclusions(
+  { store }: Fleet,
+  name: string,
+  settings: DeclaredCluster,
+): Promise<DeclaredCluster> {
+  const written = settings.excludedNamespaces?.filter((namespace) => !SYSTEM_NAMESPACES.includes(namespace));
+  if (!written?.length) return settings;
+
+  const { excludedNamespaces: stored } = connectionOf(name, await readCluster(store, name));
+  return isDeepStrictEqual(stored, written) ? { ...settings, excludedNamespaces: written } : settings;
 }

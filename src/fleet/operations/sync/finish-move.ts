@@ -3,15 +3,13 @@
  * the new revision. Nothing here can undo the move or fail the command.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import pMap from 'p-map';
-import { SYSTEM_NAMESPACES } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import type { DeclaredCluster } from '#fleet/project';
 import { type Channel, type Cluster, clusterKey } from '#runtime/bundle';
 import { existingChannel } from '../documents/channels.ts';
 import { existingCluster, readClusters } from '../documents/clusters.ts';
-import { connectionOf, declaredIn } from '../documents/connection.ts';
+import { declaredIn } from '../documents/connection.ts';
 import { isSyncedDirectly } from '../documents/last-delivery.ts';
 import { withLease } from '../documents/lease.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
@@ -60,9 +58,7 @@ export async function listDirectClusters(
 
   return [...(await readClusters(store)).clusters].flatMap(([name, cluster]) => {
     const settings = declaredIn(project, name);
-    return settings && isDirect(name, cluster)
-      ? [{ name, settings: keepingStoredExclusions(name, settings, cluster) }]
-      : [];
+    return settings && isDirect(name, cluster) ? [{ name, settings }] : [];
   });
 }
 
@@ -71,16 +67,6 @@ export async function listSuspendedExports(fleet: Fleet, names: readonly string[
   const ifSuspended = async (name: string): Promise<readonly string[]> =>
     (await areFilesSuspended(fleet, name, await existingCluster(fleet.store, name))) ? [name] : [];
   return (await pMap(names, (name) => ifSuspended(name).catch(() => []), IN_PARALLEL)).flat();
-}
-
-/**
- * A list that 0.17.0 has stored can lack the namespaces that the same line of postern.yaml gains today. Nobody has made
- * that change, so it must not hold up a move, which leaves it to the next sync.
- */
-function keepingStoredExclusions(name: string, settings: DeclaredCluster, cluster: Cluster): DeclaredCluster {
-  const { excludedNamespaces: stored } = connectionOf(name, cluster);
-  const written = settings.excludedNamespaces?.filter((namespace) => !SYSTEM_NAMESPACES.includes(namespace));
-  return stored?.length && isDeepStrictEqual(stored, written) ? { ...settings, excludedNamespaces: stored } : settings;
 }
 
 /** Updates the `clusters` that this machine reaches, or with `isDryRun` plans that. It rejects only for a bug. */

@@ -110,7 +110,8 @@ async function readUnsyncedChange(
   channel: Channel,
 ): Promise<string | undefined> {
   const settings = declaredIn(fleet.project, name) ?? {};
-  const [request] = await clusterRequests(fleet, { delivery, noPublish: true, isDryRun: true }, [[name, settings]]);
+  const job = { delivery, noPublish: true, keepsSuspensions: true, isDryRun: true };
+  const [request] = await clusterRequests(fleet, job, [[name, settings]]);
   try {
     const plan =
       request && (await planCluster(without(fleet, 'testedObjects'), chooseDelivery(delivery), request, channel));

@@ -11,7 +11,7 @@ function rewriteWith(world, rewrite) {
   const { client } = world.cluster('prod');
   const { apply } = client;
   client.apply = (objects) =>
-    apply(objects.map((object) => (object.metadata.name === 'postern' ? rewrite(object) : object)));
+    apply(objects.map((object) => (object.webhooks && object.metadata.name === 'postern' ? rewrite(object) : object)));
 }
 
 const opening = (object) => ({

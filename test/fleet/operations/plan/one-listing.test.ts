@@ -28,9 +28,9 @@ async function readsOfSecondSync({ kubernetes = '1.36', mayListPolicies = true }
   return { reads, actions, enforcing };
 }
 
-it('an unchanged sync lists kube-system, and the admission objects once', async () => {
+it('an unchanged sync lists kube-system and the admission objects once, and gets its own namespace', async () => {
   expect(await readsOfSecondSync({})).toEqual({
-    reads: ['namespaces', expect.stringMatching(/webhookconfigurations,validatingadmissionpolicies/)],
+    reads: ['namespaces', expect.stringMatching(/webhookconfigurations,validatingadmissionpolicies/), 'by name'],
     actions: [],
     enforcing: 1,
   });

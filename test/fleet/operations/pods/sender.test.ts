@@ -76,7 +76,7 @@ it('sends the facts of a cluster whose record and channel are of b642035', async
   expect(JSON.parse(gunzipSync((await world.store.get(factsKey('prod'))).bytes))).toMatchObject({
     facts: 8,
     time: expect.any(String),
-    namespaces: named('default', 'kube-system'),
+    namespaces: named('default', 'kube-system', 'postern'),
     params: { 'v1/ConfigMap': named('p') },
   });
 });

@@ -248,8 +248,7 @@ describe.each(Object.entries(GUARDS))('the guard %s', (guard, cells) => {
 it.each(['publish', 'publishFile', 'compile', 'sync', ...PROMOTIONS])(
   '%s does not bring a policy that refuses everything from a canary to the other clusters',
   async (command) => {
-    const arrange = async (world) =>
-      void (await world.publish([MAPS, FAILING], { candidate: { clusters: ['dev'] } }));
+    const arrange = async (world) => void (await world.publish([MAPS, FAILING], { candidate: { clusters: ['dev'] } }));
     expect(await outcomeOf(command, { ...FAULTS.failingPolicy, arrange })).toBe('stop');
   },
 );
