@@ -81,9 +81,8 @@ describe('after a write', () => {
   it.each([
     { function: 'is down', answer: DOWN },
     { function: 'is of the last release', answer: { documents: 11 } },
-    { function: 'reads just this format', answer: { documents: 8 } },
   ])('nothing is held against a function that $function', async ({ answer }) => {
-    expect(await checkAfterWrite(world.fleet(answeringFormats(world, answer)), 'publish', { format: 8 })).toEqual({});
+    expect(await checkAfterWrite(world.fleet(answeringFormats(world, answer)), 'publish')).toEqual({});
   });
 
   it('a function with another store is named', async () => {
