@@ -1,6 +1,6 @@
 /** Finds the fields in which two versions of an object differ, and reads such a field in any other version. */
 import { align, escapeToken, jsonEquals } from '#engine/jsonpatch';
-import { isList, isObject, type Json, own, stringAt, unbounded } from '#engine/values';
+import { isList, isObject, type Json, type JsonObject, own, stringAt, unbounded, valueAt } from '#engine/values';
 
 /** A key, or an item of a list. The item's `name` finds it again in a version where it has moved. */
 type PathStep = string | { readonly index: number; readonly name: string };
@@ -25,7 +25,9 @@ export function changedFields(
   const keys = new Set([...Object.keys(before), ...Object.keys(after)]);
   return [...keys].flatMap((key) => {
     const [was, now] = [own(before, key), own(after, key)];
-    return was === now ? [] : changedFields(was, now, { before: [...at.before, key], after: [...at.after, key] });
+    return jsonEquals(was, now, unbounded())
+      ? []
+      : changedFields(was, now, { before: [...at.before, key], after: [...at.after, key] });
   });
 }
 
@@ -64,6 +66,33 @@ function readStep(holder: Json | undefined, step: PathStep): Json | undefined {
   // Names can repeat, as among volume mounts, so the index counts first.
   const hasName = (item: Json | undefined): boolean => stringAt(item, 'name') === step.name;
   return step.name === '' || hasName(holder[step.index]) ? holder[step.index] : holder.find(hasName);
+}
+
+/**
+ * Returns an object with only one field and its way there, and that field's path in it. `path` must be of this version.
+ * What tells the types on that way stays, such as a list `containers`, but without its items.
+ */
+export function onlyField(
+  object: JsonObject,
+  path: FieldPath,
+): { readonly object: JsonObject; readonly path: FieldPath } {
+  const cut = (value: Json, depth: number): Json => {
+    const step = path[depth];
+    if (step === undefined) return value;
+
+    const inner = cut(readStep(value, step) ?? null, depth + 1);
+    if (typeof step !== 'string') return [inner];
+    return { ...(isList(valueAt(value, 'containers')) && { containers: [] }), [step]: inner };
+  };
+
+  return {
+    object: {
+      apiVersion: stringAt(object, 'apiVersion'),
+      kind: stringAt(object, 'kind'),
+      ...(cut(object, 0) as JsonObject),
+    },
+    path: path.map((step) => (typeof step === 'string' ? step : { index: 0, name: '' })),
+  };
 }
 
 /** Formats a path as a JSON Pointer. */

@@ -2,11 +2,11 @@
 import { boundRules } from '#authoring/simulate';
 import { resourceCovers } from '#engine/kubernetes';
 import type { CompiledPolicies, Outcome } from '#engine/policy';
-import { cutUtf8, groupBy, type Json, type JsonObject, once, stringAt, stringifyJson } from '#engine/values';
+import { cutUtf8, groupBy, type Json, type JsonObject, stringAt, stringifyJson } from '#engine/values';
 import { isSecret } from '#runtime/facts';
 import { withoutFreeText } from '../stored/free-text.ts';
 import { LEFT_OUT } from '../stored/left-out.ts';
-import { changedFields, type FieldPath, pointerOf, readField } from './changed-fields.ts';
+import { changedFields, type FieldPath, onlyField, pointerOf, readField } from './changed-fields.ts';
 import type { JudgedRequest } from './context.ts';
 
 /** `-o json` prints these fields, so they must keep their names. */
@@ -31,9 +31,12 @@ export interface JudgedSide {
 /** The object of one request after the mutating phase. */
 interface Mutated extends Required<Pick<Outcome, 'changes'>> {
   readonly object: JsonObject;
-  /** The same, with only what may be shown. */
-  shown(): Json | undefined;
+  /** The name of its resource, such as `pods`. */
+  readonly resource: string;
 }
+
+/** Returns what may be shown of a field, or `undefined` for nothing. */
+type ShowField = (mutated: Mutated, path: FieldPath) => Json | undefined;
 
 const HIDDEN = '(hidden)';
 const MAX_VALUE_BYTES = 1_000;
@@ -43,17 +46,14 @@ const MAX_VALUE_BYTES = 1_000;
  * free text, and are hidden altogether if they can come from a Secret.
  */
 export function findPatchChanges(was: JudgedSide, now: JudgedSide, isPublic: boolean): readonly PatchChange[] {
-  const isAllHidden = isPublic && [was, now].some(touchesSecret);
-  const show = (object: JsonObject, resource: string): Json | undefined => {
-    if (isAllHidden) return undefined;
-    return isPublic ? withoutFreeText(object, { resource, fields: [], replace: () => LEFT_OUT }) : object;
-  };
+  const showPublic: ShowField = [was, now].some(touchesSecret) ? () => undefined : withIdentifiersOnly;
+  const show: ShowField = isPublic ? showPublic : ({ object }, path) => readField(object, path);
 
   const counterparts = groupBy(was.requests, roleOf);
   const changes = [...groupBy(now.requests, roleOf)].flatMap(([role, requests]) =>
     requests.flatMap((request, index) => {
-      const [before, after] = [mutatedBy(counterparts.get(role)?.[index], show), mutatedBy(request, show)];
-      return before && after ? changesBetween(before, after) : [];
+      const [before, after] = [mutatedBy(counterparts.get(role)?.[index]), mutatedBy(request)];
+      return before && after ? changesBetween(before, after, show) : [];
     }),
   );
   return distinctPatchChanges(changes);
@@ -87,20 +87,17 @@ function roleOf({ dependent = '', isRestart }: JudgedRequest): string {
 }
 
 /** `undefined` if the request is undecided, or the mutating phase has denied it. */
-function mutatedBy(
-  request: JudgedRequest | undefined,
-  show: (object: JsonObject, resource: string) => Json | undefined,
-): Mutated | undefined {
+function mutatedBy(request: JudgedRequest | undefined): Mutated | undefined {
   if (request?.answer.kind !== 'admission' || request.answer.mutated?.verdict.allowed === false) return undefined;
 
   const { mutated, original } = request.answer;
   const object = mutated?.object ?? original;
   if (!object) return undefined;
   const { resource } = request.submission.request.resource;
-  return { object, changes: mutated?.changes ?? [], shown: once(() => show(object, resource)) };
+  return { object, changes: mutated?.changes ?? [], resource };
 }
 
-function changesBetween(was: Mutated, now: Mutated): readonly PatchChange[] {
+function changesBetween(was: Mutated, now: Mutated, show: ShowField): readonly PatchChange[] {
   if (was.changes.length + now.changes.length === 0) return [];
 
   return changedFields(was.object, now.object).flatMap(({ before, after }) => {
@@ -109,7 +106,7 @@ function changesBetween(was: Mutated, now: Mutated): readonly PatchChange[] {
     if (policies.length === 0) return [];
 
     const [kind, path] = [stringAt(now.object, 'kind'), pointerOf(after ?? before ?? [])];
-    return [{ policies, kind, path, before: valueText(was, before), after: valueText(now, after) }];
+    return [{ policies, kind, path, before: valueText(was, before, show), after: valueText(now, after, show) }];
   });
 }
 
@@ -129,10 +126,16 @@ function responsiblePolicies(was: ReadonlyMap<string, string>, now: ReadonlyMap<
   return differing.length > 0 ? differing : all;
 }
 
-function valueText({ object, shown }: Mutated, path: FieldPath | undefined): string {
-  if (!path || readField(object, path) === undefined) return '(none)';
+/** Redacts only the one field, because a whole object would take a quarter as long as judging it twice. */
+function withIdentifiersOnly({ object, resource }: Mutated, path: FieldPath): Json | undefined {
+  const part = onlyField(object, path);
+  return readField(withoutFreeText(part.object, { resource, fields: [], replace: () => LEFT_OUT }), part.path);
+}
 
-  const value = readField(shown(), path);
+function valueText(mutated: Mutated, path: FieldPath | undefined, show: ShowField): string {
+  if (!path || readField(mutated.object, path) === undefined) return '(none)';
+
+  const value = show(mutated, path);
   if (value === undefined) return HIDDEN;
   const text = stringifyJson(value).replaceAll(`{"${LEFT_OUT}":""}`, HIDDEN).replaceAll(`"${LEFT_OUT}"`, HIDDEN);
   return cutUtf8(text, MAX_VALUE_BYTES);

@@ -194,7 +194,7 @@ async function scanForImpact(
     present,
     next,
     rules,
-    withValues: true,
+    isForImpact: true,
     mostFindings: MOST_FINDINGS,
     onProgress,
   });

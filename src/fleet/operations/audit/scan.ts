@@ -42,8 +42,11 @@ export interface ScanRequest {
   readonly keeps?:
     | { findings(workload: StoredWorkload): boolean; changes(workload: StoredWorkload): boolean }
     | undefined;
-  /** Asks for `patchChanges`. A sender must not, because its audit is stored, and may hold no value of an object. */
-  readonly withValues?: true;
+  /**
+   * Asks for `patchChanges`, and not for the violations that a patch would cure. A sender must not set it, because its
+   * audit is stored, and may hold no value of an object.
+   */
+  readonly isForImpact?: true;
   /** The scan stops at this many objections, counting both sets of policies together. */
   readonly mostFindings: number;
   /** Called now and then with the number of objects so far. It returns why the scan must stop, if it must. */
@@ -63,7 +66,7 @@ export interface Scan {
   readonly findings: readonly AuditFinding[];
   /** Empty without `next`. */
   readonly changes: readonly WorkloadChange[];
-  /** Only with `withValues`, and absent if there are none. */
+  /** Only with `isForImpact`, and absent if there are none. */
   readonly patchChanges?: readonly WorkloadPatchChanges[];
   readonly gaps: readonly AuditGap[];
 }
@@ -196,7 +199,7 @@ function joinFindings(known: ScanFindings, more: ScanFindings): ScanFindings {
 
 /** Creates the function that judges one stored object by the `present` policies and, if given, by the `next` ones. */
 function createJudge(
-  { present, next, withValues }: ScanRequest,
+  { present, next, isForImpact }: ScanRequest,
   { facts, objects }: AuditSurroundings,
   { isInventory }: AuditReader,
 ): (subject: ObjectToJudge) => Promise<ScanFindings> {
@@ -215,7 +218,7 @@ function createJudge(
   return async (subject) => {
     const { was, now, patched, patchChanges } = await judge(subject);
     // Clone them: V8 may hold a value as a slice of the API server's response, which would keep that in memory.
-    const changes = withValues && patched.length > 0 ? structuredClone(patchChanges()) : [];
+    const changes = isForImpact && patched.length > 0 ? structuredClone(patchChanges()) : [];
     const isOwn = workloadOf(subject.object).kind === subject.object['kind'];
     return {
       present: objectionsOf(was),
@@ -223,7 +226,7 @@ function createJudge(
       patched,
       ownChanges: isOwn ? changes : [],
       dependentChanges: isOwn ? [] : changes,
-      unpatched: await judgeUnpatched(subject, was),
+      unpatched: isForImpact ? [] : await judgeUnpatched(subject, was),
     };
   };
 }

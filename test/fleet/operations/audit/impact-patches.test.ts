@@ -58,9 +58,20 @@ it.each([
     patching('m', add('/spec/containers/0', SIDECAR), PODS),
     /containers\/0: \(none\) → (?=.*"args":\[\(hidden\)\]).*"image":"logs:1"/,
   ],
+  [
+    'a variable',
+    patching(
+      'm',
+      `has(object.spec.containers[0].env) ? ${add('/spec/containers/0/env/0/value', "'hunter2!'")} : []`,
+      PODS,
+    ),
+    '/env/0/value: (hidden) → (hidden)',
+  ],
   ['the data of a ConfigMap', patching('m', add('/data/a', "object.data.a + '!'")), '/data/a: (hidden) → (hidden)'],
 ])('hides free text in %s', async (_, policy, expected) => {
-  const objects = [deployment('shop', 'web'), object('ConfigMap', 'settings', 'shop', { data: { a: 'hunter2' } })];
+  const web = deployment('shop', 'web');
+  web.spec.template.spec.containers[0].env = [{ name: 'KEY', value: 'hunter2' }];
+  const objects = [web, object('ConfigMap', 'settings', 'shop', { data: { a: 'hunter2' } })];
   const impact = await impactIn(objects, [STAYS], [STAYS, policy]);
 
   expect(impactText(impact)).toMatch(expected);
