@@ -59,7 +59,7 @@ export const SITUATIONS = {
   'a compliant object under such a selector': {
     cluster: IN_PROD,
     object: textOf({ ...POD, spec: { containers: CONTAINERS } }),
-    title: 'The labels of its namespace are unknown',
+    title: 'Labels unknown',
     supply: GET_NAMESPACE,
   },
   'a namespace that the selector does not match': {

@@ -16,7 +16,7 @@ const NOT_CHECKED: Verdict = { title: 'Not checked', tone: 'warn' };
 const WARNED: Verdict = { title: 'Allowed, with warnings', tone: 'warn' };
 const SKIPPED: Verdict = { title: 'Skipped', tone: 'none' };
 const UNMATCHED: Verdict = { title: 'No policy applies', tone: 'none' };
-const LABELS_UNKNOWN: Verdict = { title: 'The labels of its namespace are unknown', tone: 'warn' };
+const LABELS_UNKNOWN: Verdict = { title: 'Labels unknown', tone: 'warn' };
 
 /** The verdict of a whole answer is that of its worst object. */
 export function answerTitle(answer: PlaygroundAnswer): Verdict {
