@@ -125,7 +125,11 @@ describe('why a policy does not apply', () => {
     const params = JSON.stringify(['v1', 'ConfigMap', 'shop', 'settings', null]);
     const facts: Facts = { ...namespaces({ shop: { env: 'test' } }), params: new Map([[params, { kind: 'absent' }]]) };
     const [first, ...more] = story(yaml, sent, 'validate', facts);
-    expect(first?.reason).toEqual({ field, message });
+    expect(first?.reason).toEqual({
+      field,
+      message,
+      ...(field.endsWith('namespaceSelector') && { namespaceLabel: 'env' }),
+    });
     expect(first?.decisions).toEqual([]);
     expect(more).toEqual([]);
   });
