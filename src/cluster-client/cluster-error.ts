@@ -31,7 +31,11 @@ export function hasCode(error: unknown, ...codes: readonly ClusterErrorCode[]): 
 const WORDINGS: readonly (readonly [ClusterErrorCode, RegExp])[] = [
   ['denied', / denied (?:the )?request|failed calling webhook/],
   ['forbidden', /forbidden/i],
-  ['not-served', /doesn't have a resource type/],
+  // The last one is the API server's own answer, which kubectl gets if its cache of the discovery still has the kind.
+  [
+    'not-served',
+    /doesn't have a resource type|no matches for kind|Unable to list .*could not find the requested resource/,
+  ],
 ];
 
 /** Matches two error messages of RBAC: the user lacks a right, or tries to grant a right that they do not have. */

@@ -1,9 +1,18 @@
 /** A cluster of the user's kubeconfig. */
 import { spawn } from 'node:child_process';
-import { isObject, type JsonObject, objectAt, objectsAt, parseJson, stringAt, stringifyJson } from '#engine/values';
+import {
+  groupsOf,
+  isObject,
+  type JsonObject,
+  objectAt,
+  objectsAt,
+  parseJson,
+  stringAt,
+  stringifyJson,
+} from '#engine/values';
 import { collectionPath } from '#runtime/facts';
 import { type ClusterClient, type ObjectReference, objectReferenceText, type Query, referenceOf } from './client.ts';
-import { ClusterError, isRefusedByRbac, isUnknownPath } from './cluster-error.ts';
+import { ClusterError, hasCode, isRefusedByRbac, isUnknownPath } from './cluster-error.ts';
 import { clusterInfo } from './cluster-info.ts';
 import { readContextCredentials, readContextEndpoint } from './credentials.ts';
 import { type DeniedWrite, DeniedWritesError, hasDenial, parseDenial } from './denied-writes.ts';
@@ -27,7 +36,9 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
   const read = rawReader(io, context);
   const get: ClusterClient['get'] = async (references) => {
     const args = ['get', '--ignore-not-found', '--show-managed-fields', '--output=json'];
-    return objectsIn(await withConfirmedRefusal(read, () => run(args, references.map(stubOf))));
+    return forServedKinds(references, async (some) =>
+      objectsIn(await withConfirmedRefusal(read, () => run(args, some.map(stubOf)))),
+    );
   };
   return {
     get,
@@ -38,8 +49,10 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
     page: (request) => readPage(io, context, request),
     endpoint: () => readContextEndpoint(io, context),
     credentials: (namespace, account) => readContextCredentials(io, context, namespace, account),
-    delete: async (references) =>
-      void (await write(io, context, ['delete', '--ignore-not-found'], references.map(stubOf))),
+    async delete(references) {
+      const args = ['delete', '--ignore-not-found'];
+      await forServedKinds(references, (some) => write(io, context, args, some.map(stubOf)).then(() => []));
+    },
     async apply(objects, known) {
       const versions = new Map(
         objects.map((one) => [objectReferenceText(one), stringAt(one, 'metadata', 'resourceVersion')]),
@@ -99,6 +112,26 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
         child.on('error', () => resolve()).on('close', () => resolve());
       }),
   };
+}
+
+/**
+ * Reads or deletes objects. A kind that the cluster does not serve has none, as after its version has fallen. kubectl
+ * fails for all objects if it meets such a kind, so each kind is then tried alone, in the given order.
+ */
+async function forServedKinds(
+  references: readonly ObjectReference[],
+  act: (references: readonly ObjectReference[]) => Promise<readonly JsonObject[]>,
+): Promise<readonly JsonObject[]> {
+  try {
+    return await act(references);
+  } catch (error) {
+    if (!hasCode(error, 'not-served')) throw error;
+  }
+
+  const byKind = groupsOf(references, ({ apiVersion, kind }) => `${apiVersion} ${kind}`);
+  const found: JsonObject[] = [];
+  for (const ofKind of byKind.length > 1 ? byKind : []) found.push(...(await forServedKinds(ofKind, act)));
+  return found;
 }
 
 /**

@@ -23,6 +23,12 @@ it.each([
   ['a missing right', 'Error from server (Forbidden): roles is forbidden', 'forbidden'],
   ['a denial', "roles \"a\" is forbidden: ValidatingAdmissionPolicy 'p' with binding 'b' denied request: no", 'denied'],
   ['a missing resource', 'error: the server doesn\'t have a resource type "widgets"', 'not-served'],
+  ['a missing kind', 'error: no matches for kind "Widget" in version "example.com/v1"', 'not-served'],
+  [
+    'a missing kind that the cache of the discovery still has',
+    'Error from server (NotFound): Unable to list "example.com/v1, Resource=widgets": the server could not find the requested resource',
+    'not-served',
+  ],
   ['a timeout', '', 'other', 'it did not answer in time'],
 ])('%s keeps its cause', (_, stderr, code, cause = stderr) => {
   expect(errorOfKubectl(stderr, 'prod')).toMatchObject({
