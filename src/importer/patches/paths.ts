@@ -19,9 +19,13 @@ const INDEX = /^(?:\d+|-)$/;
  * Returns CEL for the optional value at a path: `"/spec/hostname"` gives `dyn(object).?spec.?hostname`. In a loop over
  * the containers, `"/spec/containers/" + string(i) + "/tty"` gives `dyn(container).?tty`, because a prefilter cannot
  * read an index. `undefined` for a path that is computed in another way, and for one that ends in an index, where `add`
- * inserts.
+ * inserts. With `isReplaced`, a path may end in the index of a loop, and then reads its item.
  */
-export function valueAtPath(path: Expr, { parsed, pod, loops }: PathSurroundings): string | undefined {
+export function valueAtPath(
+  path: Expr,
+  { parsed, pod, loops }: PathSurroundings,
+  isReplaced = false,
+): string | undefined {
   const allTerms = termsOf(path);
   const isInPod =
     pod !== undefined && allTerms[0] !== undefined && sourceTextOf(parsed, allTerms[0]) === 'variables.podPath';
@@ -35,14 +39,14 @@ export function valueAtPath(path: Expr, { parsed, pod, loops }: PathSurroundings
   for (const [position, key] of keys.entries()) {
     const isLast = position === keys.length - 1;
     const computed = terms[Number(PLACEHOLDER.exec(key)?.[1])];
-    const step = computed ? computedStep(computed, isLast, parsed) : constantStep(key, isLast);
+    const step = computed ? computedStep(computed, isLast && !isReplaced, parsed) : constantStep(key, isLast);
     if (step === undefined) return undefined;
 
     // At the index of a loop over this very list, the path goes on from the loop's item.
     const loop = loops.find(({ range, index }) => step === `[?${index}]` && listOf(range) === listOf(root + steps));
     [root, steps] = loop ? [loop.item, ''] : [root, steps + step];
   }
-  return `dyn(${root})${steps}`;
+  return steps === '' ? `optional.of(dyn(${root}))` : `dyn(${root})${steps}`;
 }
 
 /** The operands of a chain of `+`. */
@@ -66,8 +70,8 @@ export function keyStep(key: string): string {
 }
 
 /** An index as `string(i)`, or a key as `jsonpatch.escapeKey(key)`. */
-function computedStep(term: Expr, isLast: boolean, parsed: ParsedExpr): string | undefined {
+function computedStep(term: Expr, mayInsert: boolean, parsed: ParsedExpr): string | undefined {
   if (term.kind !== 'call' || !term.args[0]) return undefined;
-  const isUsable = term.name === 'escapeKey' || (term.name === 'string' && !isLast);
+  const isUsable = term.name === 'escapeKey' || (term.name === 'string' && !mayInsert);
   return isUsable ? `[?${sourceTextOf(parsed, term.args[0])}]` : undefined;
 }

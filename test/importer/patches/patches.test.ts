@@ -48,6 +48,12 @@ it.each([
   ],
   ['a mutator', mutator('AssignMetadata', 'metadata.labels.a', 'assign: {value: b}'), pod('labels: {a: c}'), pod()],
   [
+    'a mutator of a whole entry of a list',
+    mutator('Assign', 'spec.containers[name:*].env[name:REGION]', 'assign: {value: {name: REGION, value: north}}'),
+    containers('env: [{name: REGION, value: north}]'),
+    containers('env: [{name: REGION, value: south}]'),
+  ],
+  [
     'CEL with a test',
     inCel(`has(object.spec.hostname) ? [] : [${add("'/spec/hostname'", 'object.metadata.name')}]`),
     pod('', 'hostname: b'),
