@@ -12,6 +12,7 @@ import { deniedBeforeRepair } from './repaired-later.ts';
 import { differingBindings } from './split-bindings.ts';
 import { staleRoots } from './stale-roots.ts';
 import { findTraps } from './traps/index.ts';
+import { unmergeableSubresource } from './traps/unmergeable-subresources.ts';
 import { type FilteringCluster, lintUnfilteredBindings } from './unfiltered.ts';
 import { lintWebhooks } from './webhooks/lint.ts';
 
@@ -38,7 +39,7 @@ type LintRule = (input: LintInput) => readonly Diagnostic[];
 export const RULES: readonly LintRule[] = [
   ({ webhooks }) => lintWebhooks(webhooks),
   ({ ofCompiler }) => ofCompiler.map(withLintSeverity),
-  ({ documents }) => findTraps(documents),
+  ({ documents }) => findTraps(documents).map(withLintSeverity),
   ({ documents }) => documents.flatMap(forgottenContainers),
   ifCompiled(({ documents, filtering, now }, compiled) => lintUnfilteredBindings(documents, compiled, filtering, now)),
   ifCompiled(({ documents }, compiled) => exceptionReach(documents, compiled)),
@@ -50,9 +51,11 @@ export const RULES: readonly LintRule[] = [
   ({ documents, compiled, now }) => expiredExceptions(documents, compiled?.exceptions ?? [], now),
 ];
 
-/** The compiler must go on with an exception that lacks its namespaces, so that old commits can be published. */
+/** Only `lint` fails for these. Other commands must go on, so that old commits can be published. */
+const ERRORS_OF_LINT: readonly string[] = [WITHOUT_NAMESPACES, unmergeableSubresource.code];
+
 function withLintSeverity(diagnostic: Diagnostic): Diagnostic {
-  return diagnostic.code === WITHOUT_NAMESPACES ? { ...diagnostic, severity: 'error' } : diagnostic;
+  return ERRORS_OF_LINT.includes(diagnostic.code) ? { ...diagnostic, severity: 'error' } : diagnostic;
 }
 
 /** Makes a rule that finds nothing while the documents do not compile. */

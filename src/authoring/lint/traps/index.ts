@@ -42,6 +42,7 @@ import { mistypedShippedParam } from './shipped-params.ts';
 import { subresourceGaps } from './subresources.ts';
 import { isSwitchedOff, switchedOff } from './switched-off.ts';
 import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
+import { unmergeableSubresource } from './unmergeable-subresources.ts';
 import { blockedFinalizers, immutableUpdate, paramBlocksDeletion, refusedReapply } from './updates.ts';
 
 export const TRAPS: readonly Trap[] = [
@@ -70,6 +71,7 @@ export const TRAPS: readonly Trap[] = [
   blockedDeletion,
   paramBlocksDeletion,
   subresourceGaps,
+  unmergeableSubresource,
   nameBeforeGeneration,
   selectorWithoutLabels,
   forcedApply,

@@ -187,6 +187,27 @@ it.each([
   expect(named(messages('subresource-gap', text))).toBe(subresource);
 });
 
+const LABELLING = neverReinvoked(apply("Object{metadata: Object.metadata{labels: {'a': 'b'}}}"));
+const labelling = (resources, more = '') => mutating({ rule: rule(resources), spec: `${more}${LABELLING}` });
+
+it.each([
+  ['a Scale', labelling('deployments/scale'), 'deployments/scale'],
+  ['an Eviction', labelling('pods, pods/eviction'), 'pods/eviction'],
+  ['all subresources of Pods', labelling('"pods/*"'), 'pods/eviction'],
+  ['a token', labelling('serviceaccounts/token'), 'serviceaccounts/token'],
+  ['a subresource of the same kind', labelling('deployments/status'), ''],
+  ['a Binding, which can be merged', labelling('pods/binding'), ''],
+  ['a JSON Patch', patch(rule('deployments/scale'), '/metadata/name'), ''],
+  ['a policy that fails open', labelling('deployments/scale', 'failurePolicy: Ignore\n'), ''],
+  [
+    'a condition on the subresource',
+    labelling('"pods/*"', `matchConditions: [{name: a, expression: "request.subResource == 'status'"}]\n`),
+    '',
+  ],
+])('unmergeable-subresource: %s', (_, text, subresource) => {
+  expect(named(messages('unmergeable-subresource', text))).toBe(subresource);
+});
+
 it.each([
   ['CREATE, UPDATE', 'object.spec.hostPID', 'oldObject == null || object.spec != oldObject.spec'],
   ['"*"', 'object.spec.hostPID', "request.operation != 'UPDATE' || object.spec != oldObject.spec"],
