@@ -4,7 +4,7 @@
  */
 import { simulate } from '#authoring/simulate';
 import { usualImages } from '#authoring/simulate/samples';
-import { NEEDS_PATCH } from '#compiler/prefilter';
+import { NEEDS_PATCH } from '#engine/policy';
 import { footprintOf } from '#compiler/webhook';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledPolicies, Outcome } from '#engine/policy';

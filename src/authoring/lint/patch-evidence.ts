@@ -84,7 +84,7 @@ export function repairedObject(
 }
 
 /** Parsing all tests would take longer than the rest of `status`. So one in the folder of a third policy must name ours. */
-function mayConcern({ path, text }: TestText, names: readonly string[], compiled: CompiledPolicies): boolean {
+export function mayConcern({ path, text }: TestText, names: readonly string[], compiled: CompiledPolicies): boolean {
   const folders = path.split(/[\\/]/).slice(-3, -1);
   if (names.some((name) => folders.includes(name) || text.includes(name))) return true;
   return !allPolicies(compiled).some(({ name }) => folders.includes(name));

@@ -7,7 +7,7 @@ export { type EvaluationError, listErrors } from './evaluation-errors.ts';
 export { explainerOf, notingOtherClusters, storyOf } from './explained.ts';
 export { addImpliedGroups, impersonate, type User } from './impersonate.ts';
 export { clusterKindsFor, type Kinds, typeOf } from './kinds.ts';
-export { type FindLostPatches, lostPatchFinder } from './lost-patches.ts';
+export { type FindLostPatches, lostPatchFinder, needsPatchProbe } from './lost-patches.ts';
 export { buildRequest, createdObject, RequestError, resourceOfObject, storedObject } from './request.ts';
 export { boundRules, couldMatch, replicaSetRules } from './resource-names.ts';
 export {

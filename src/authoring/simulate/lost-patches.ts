@@ -4,9 +4,9 @@
  * after all, that patch is lost without a word. So `test` and `check` compare the two.
  */
 import { compileExpression } from '#compiler/compile';
-import { NEEDS_PATCH } from '#compiler/prefilter';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
+import { declaresNeedsPatch, NEEDS_PATCH } from '#engine/policy';
 import { once } from '#engine/values';
 import { decide, loadEngine } from '#runtime/admission';
 import type { FactSource } from '#runtime/facts';
@@ -30,8 +30,8 @@ export function lostPatchFinder(compiled: CompiledPolicies): FindLostPatches {
   const alone = (policy: CompiledMutatingPolicy) =>
     once(() => loadEngine({ ...compiled, validating: [], mutating: [policy] }));
   const declaring = compiled.mutating
-    .filter(({ variables }) => variables.some(({ name }) => name === NEEDS_PATCH))
-    .map((policy) => ({ policy: policy.name, own: alone(policy), probe: alone(probeOf(policy)) }));
+    .filter(declaresNeedsPatch)
+    .map((policy) => ({ policy: policy.name, own: alone(policy), probe: alone(needsPatchProbe(policy)) }));
   return async (request, source, among) => {
     const lost: LostPatch[] = [];
     for (const { policy, own, probe } of declaring) {
@@ -49,13 +49,19 @@ export function lostPatchFinder(compiled: CompiledPolicies): FindLostPatches {
 }
 
 /** No object has this field, so the patch fails. */
-const PROBE = `variables.${NEEDS_PATCH} == false ? [] : [JSONPatch{op: 'remove', path: '/${NEEDS_PATCH}'}]`;
+const FAILING_PATCH = `[JSONPatch{op: 'remove', path: '/${NEEDS_PATCH}'}]`;
 
-/** The policy with one mutation that denies the request unless the variable is false. */
-function probeOf(policy: CompiledMutatingPolicy): CompiledMutatingPolicy {
+/**
+ * The policy with one mutation that denies each request for which a prefilter would call: its match conditions hold, and
+ * its variable, if it has one, is not false.
+ */
+export function needsPatchProbe(policy: CompiledMutatingPolicy): CompiledMutatingPolicy {
+  const source = declaresNeedsPatch(policy)
+    ? `variables.${NEEDS_PATCH} == false ? [] : ${FAILING_PATCH}`
+    : FAILING_PATCH;
   const variables = policy.variables.map(({ name }) => ({ name }));
-  const result = compileExpression(PROBE, 'jsonPatch', { params: policy.paramKind !== undefined, variables });
+  const result = compileExpression(source, 'jsonPatch', { params: policy.paramKind !== undefined, variables });
   if (!result.ok) throw new Error(`the probe of ${NEEDS_PATCH} does not compile: ${result.error}`);
-  const expression = { source: PROBE, code: result.code, type: result.typeText };
+  const expression = { source, code: result.code, type: result.typeText };
   return { ...policy, failurePolicy: 'Fail', mutations: [{ patchType: 'JSONPatch', expression }] };
 }

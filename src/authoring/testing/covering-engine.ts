@@ -24,8 +24,8 @@ export function coveringEngine(compiled: CompiledPolicies): CoveringEngine {
       hasNews = false;
       return had;
     },
-    admit: (...question) => {
-      const answer = explainer.admit(...question);
+    admit: (phase, request, facts, work) => {
+      const answer = explainer.admit(phase, request, facts, work);
       if (answer.kind === 'outcome' && coverage.add(explainer.explain(answer))) hasNews = true;
       return answer;
     },

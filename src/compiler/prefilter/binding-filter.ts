@@ -75,7 +75,7 @@ const evaluators = memo<ConstantEvaluator>(32);
  */
 export function bindingFilter(subject: BindingSubject, cluster: string | undefined): BindingFilter {
   const ofBinding = filters(subject.binding.name, () => memo(FILTERS_PER_BINDING));
-  return ofBinding(`${subject.digest} ${cluster}`, () =>
+  return ofBinding(`${subject.digest} ${cluster} ${isOptionalAndReinvoked(subject)}`, () =>
     compileFilter(subject, evaluatorIn(cluster, subject.kubernetes)),
   );
 }
@@ -183,7 +183,10 @@ function clausesOf(
   const matchError: FilterClause = { objection: not(and(...conditions.map(({ ok }) => ok))), effect: 'actions' };
   if ('mutations' in policy) {
     const needsNoPatch = trees.needsPatch ? asCondition(translate(trees.needsPatch)).isFalse : FALSE;
-    return { matches, clauses: [{ ...matchError, objection: or(matchError.objection, not(needsNoPatch)) }] };
+    // A test that needs the function can stay true after the patch, and each request would make the late call too.
+    // Without it, the first webhook is always called, and the API server reinvokes that by itself.
+    const needsPatch = isOptionalAndReinvoked(subject) && findObstacle(needsNoPatch) ? TRUE : not(needsNoPatch);
+    return { matches, clauses: [{ ...matchError, objection: or(matchError.objection, needsPatch) }] };
   }
 
   const validations = trees.validations.map(
@@ -217,16 +220,25 @@ function annotationClauses(result: Translated): readonly FilterClause[] {
   ];
 }
 
-/** Finds the first part that a webhook cannot evaluate. A part that simplifying removes does not count. */
+/** Whether a binding is of a mutation with `Ignore` and `IfNeeded`. Its digest does not say so. */
+function isOptionalAndReinvoked({ policy }: BindingSubject): boolean {
+  return 'mutations' in policy && policy.failurePolicy === 'Ignore' && policy.reinvocationPolicy === 'IfNeeded';
+}
+
 function firstUnknown(cases: readonly CaseFilter[]): Node | undefined {
-  const isObstacle = ({ kind, name }: Node): boolean => kind === 'unknown' && name !== LEFT_TO_FUNCTION;
   for (const { matches, clauses } of cases) {
     for (const tree of [matches, ...clauses.map(({ objection }) => objection)]) {
-      const found = tree.hasUnknown ? findNode(simplify(tree), isObstacle) : undefined;
+      const found = findObstacle(tree);
       if (found) return found;
     }
   }
   return undefined;
+}
+
+/** Finds the first part that a webhook cannot evaluate. A part that simplifying removes does not count. */
+function findObstacle(tree: Node): Node | undefined {
+  const isObstacle = ({ kind, name }: Node): boolean => kind === 'unknown' && name !== LEFT_TO_FUNCTION;
+  return tree.hasUnknown ? findNode(simplify(tree), isObstacle) : undefined;
 }
 
 /**

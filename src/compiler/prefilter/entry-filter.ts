@@ -67,6 +67,8 @@ export interface Room {
   readonly kubernetes: string | undefined;
   /** Whether the webhooks get the requests in postern's namespace, which must then fail open. */
   readonly sparesOwnNamespace: boolean;
+  /** Whether the closed webhook only follows the open one, which must then get the requests of both. */
+  readonly hasGuard: boolean;
 }
 
 /** The obstacle of a binding whose filter was dropped for room. It completes "it is not filtered, because …". */
@@ -254,12 +256,13 @@ function attemptFilter<M extends EntryMember>(
 
   const isMutating = members.some(isMutatingMember);
   // For mutations, a copy of the closed webhook gets the requests in postern's namespace.
-  const hasCopy = isMutating && room.sparesOwnNamespace;
-  const ownWrites = ownWritesOf(members, room.sparesOwnNamespace && !hasCopy);
+  const hasCopy = isMutating && room.sparesOwnNamespace && !room.hasGuard;
+  const inOpen = room.hasGuard ? members.map((member) => ({ ...member, closes: [], closesIfFiltered: [] })) : members;
+  const ownWrites = ownWritesOf(inOpen, room.sparesOwnNamespace && !hasCopy);
 
   try {
     const wholeClosed = wholeWebhook(members, closedTests(members, excepted.marks), [], room);
-    const wholeOpen = wholeWebhook(members, openTests(members, excepted.marks), ownWrites.cases, room);
+    const wholeOpen = wholeWebhook(members, openTests(inOpen, excepted.marks), ownWrites.cases, room);
     const isOpenOnlyForSpared = wholeOpen.tests.length === 0;
 
     const lookUps = isMutating ? sharedLookUp(excepted, wholeClosed.tests) : excepted;

@@ -45,7 +45,7 @@ export {
 } from './entry-filter.ts';
 export type { WantedExceptions } from './exceptions/left-out.ts';
 export { IS_API_SERVER, IS_IN_OWN_NAMESPACE, sparedCondition } from './own-writes.ts';
-export { NEEDS_PATCH, UNFILTERED_PREFIX } from './policy-trees.ts';
+export { UNFILTERED_PREFIX } from './policy-trees.ts';
 export { singleRules } from './shards.ts';
 export { type BindingSubject, bindingSubject, TOO_MANY_SELECTORS } from './subject.ts';
 export { closedEffects, type EntryMember } from './tests.ts';

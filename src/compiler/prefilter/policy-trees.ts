@@ -7,7 +7,7 @@
 import { environment, type VariableDeclaration } from '#compiler/compile/expressions/compile-expression.ts';
 import type { CelType } from '#engine/cel';
 import { CelError, type Value } from '#engine/cel/runtime.ts';
-import { type CompiledExpression, isExtension } from '#engine/policy';
+import { type CompiledExpression, isExtension, NEEDS_PATCH } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import type { ConstantEvaluator } from './constants.ts';
 import type { BindingSubject } from './subject.ts';
@@ -36,9 +36,6 @@ export interface PolicyTrees {
   /** The definition of the variable `NEEDS_PATCH`, if the policy has it. */
   readonly needsPatch: Node | undefined;
 }
-
-/** A variable by which a mutating policy promises that it changes nothing while the variable is false. */
-export const NEEDS_PATCH = 'posternNeedsPatch';
 
 /**
  * A policy's author keeps a variable out of the filter by a name that begins like this. The function then decides each

@@ -7,7 +7,8 @@
  *
  * The *closed* webhook has `failurePolicy: Fail`, and the *open* one `Ignore`. Each clause of a filter
  * (binding-filter.ts) must become a test of one of them, or its requests would bypass the function. conditions.ts joins
- * the tests into CEL. For mutating policies, a request must not go to both (`withoutClosed`).
+ * the tests into CEL. For mutating policies, a request must not go to both (`withoutClosed`), unless the closed one
+ * is a guard.
  */
 import { groupsOf, memo } from '#engine/values';
 import type { BindingFilter, CaseFilter, FilterClause } from './binding-filter.ts';

@@ -13,7 +13,6 @@ import { digestOfChecks, policiesOfEntry } from '#engine/webhook';
 import { needOtherConversions } from './conversions.ts';
 import { boundIn, type PolicyWithBinding } from './entries.ts';
 import { isCoveredBySelectors } from './label-sets.ts';
-import { canMix } from './mixed-entries.ts';
 import { misplacedIn } from './order/inversions.ts';
 import { termsOfShare } from './order/split-requests.ts';
 import { PHASES, type Routing } from './routing.ts';
@@ -51,8 +50,8 @@ export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies):
     const [first, second] = entries;
     if (!first || misplaced.has(bound)) return false;
 
-    // A mixed entry has `failurePolicy: Fail`, and takes the bindings that `canMix` as if they had it too.
-    const needed = first.isMixed && canMix(bound, compiled) ? { ...bound, failurePolicy: 'Fail' as const } : bound;
+    // A mixed entry has `failurePolicy: Fail`, and takes the bindings with `Ignore` too.
+    const needed = first.isMixed ? { ...bound, failurePolicy: 'Fail' as const } : bound;
     const isOneCall = first.share ? fitsShares(entries, needed) : !second && suitsBinding(first, needed);
     return isOneCall && entries.every((entry) => getsRequests(entry, bound));
   };

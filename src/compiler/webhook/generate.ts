@@ -11,7 +11,7 @@ import type { FieldPath } from '#engine/kubernetes';
 import { allPolicies, type CompiledPolicies, type Phase } from '#engine/policy';
 import { encodeBase64, encodeUtf8, memo, memoFor } from '#engine/values';
 import type { ClientConfig, ServiceReference, Webhook, WebhookConfiguration } from '#engine/webhook';
-import { CACHED_ENTRIES, type Caller, callerText, policiesOfEntry } from '#engine/webhook';
+import { CACHED_ENTRIES, type Caller, callerText, entryName, policiesOfEntry } from '#engine/webhook';
 import { accessVariants } from './access-variants.ts';
 import { nameWith } from './parts.ts';
 import { providerLabels } from './providers.ts';
@@ -35,6 +35,8 @@ export type WebhookAddress = WebhookTarget & {
    * webhooks do not send all requests that its policies match.
    */
   readonly routing?: string;
+  /** Says in the URLs that these are the webhooks of a trial, whose facts are files. Not with `routing`. */
+  readonly isTrial?: true;
   /** The `suffix` of each URL that names the routing. */
   readonly suffix?: string | undefined;
 };
@@ -124,9 +126,15 @@ export function configurationsOf(
 
 /** Adds the address to a webhook, and removes the fields that only a routing has. */
 function withClientConfig({ entry, path, webhook }: InstalledWebhook, address: WebhookAddress): Webhook {
-  const { name, isLate: _, pair, ...fields } = webhook;
-  // `pair` goes into the URL, so that a request which reaches both a closed and an open webhook is not counted twice.
-  const caller = { entry: path, failsOpen: fields.failurePolicy === 'Ignore', ...(pair && { pair }) };
+  const { name, isLate: _, pair, role, ...fields } = webhook;
+  const caller = {
+    // A guard runs only the policies with `Fail`.
+    entry: role === 'guard' ? [entryName({ failurePolicy: 'Fail' }), path].filter(Boolean).join('.') : path,
+    failsOpen: fields.failurePolicy === 'Ignore',
+    ...(role === 'guarded' && { isGuarded: true as const }),
+    // With `pair`, a request that reaches both a closed and an open webhook is not counted twice.
+    ...(pair && { pair }),
+  };
   return { name, clientConfig: clientConfig(address, entry.phase, caller), ...fields };
 }
 
@@ -172,8 +180,13 @@ const encoded = memo<string>(8);
  * and is left out if the name is empty.
  */
 export function clientConfig(address: WebhookAddress, phase: Phase, caller: Caller): ClientConfig {
-  const { caBundle, routing, suffix } = address;
-  const last = callerText({ ...caller, suffix, ...(routing === undefined ? {} : { routing }) });
+  const { caBundle, routing, suffix, isTrial } = address;
+  const last = callerText({
+    ...caller,
+    suffix,
+    ...(isTrial && { isTrial }),
+    ...(routing === undefined ? {} : { routing }),
+  });
   const path = last === '' ? phase : `${phase}/${last}`;
 
   const trust = caBundle === undefined ? {} : { caBundle: encoded(caBundle, () => encodeBase64(encodeUtf8(caBundle))) };

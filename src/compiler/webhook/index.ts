@@ -36,6 +36,7 @@ export {
 } from './generate.ts';
 export { PREFILTER_SINCE } from './generation-warnings.ts';
 export { type MissedResource, missedByRules } from './missed-rules.ts';
+export { hasGuards } from './mixed-entries.ts';
 export { canAnyTwoMeet, findSelectingByLabelOf, listPredecessors } from './order/dependencies.ts';
 export { footprintOf, pathsOverlap } from './order/footprint.ts';
 export { inversionsIn, lateNamespaceSelectorsIn } from './order/inversions.ts';
@@ -69,4 +70,4 @@ export {
 } from './routing.ts';
 export { type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 export { closingView, filterIn, subjectsOf } from './subjects.ts';
-export { REQUEST_SECONDS, timeoutWarnings } from './timeouts.ts';
+export { REQUEST_SECONDS, TIMEOUTS_ADD_UP, timeoutWarnings } from './timeouts.ts';

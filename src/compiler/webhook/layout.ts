@@ -25,7 +25,7 @@ import {
   planEntries,
 } from './entries.ts';
 import { mixedVersions } from './generation-warnings.ts';
-import { canMix, planMixedEntries } from './mixed-entries.ts';
+import { planMixedEntries } from './mixed-entries.ts';
 import { joinEntries } from './order/join-entries.ts';
 import { sortEntries } from './order/sort-entries.ts';
 import { splitRequests } from './order/split-requests.ts';
@@ -35,7 +35,8 @@ import { type RoutingEntry, scopedRules } from './routing-entry.ts';
 import { isEnforcing } from './subjects.ts';
 
 export interface LayoutOptions extends WebhookSettings, AddressLimits {
-  /** These three are as in `RoutingOptions`. */
+  /** These four are as in `RoutingOptions`. */
+  readonly lacksGuards: boolean;
   readonly mutateFirst: boolean;
   readonly splitsVersions: boolean;
   readonly carriesAccess: boolean;
@@ -72,7 +73,7 @@ const MOST_MUTATING_CALLS = 3;
 const SPLIT_LIMITS = [16, 8, 4, 2];
 
 /**
- * Chooses the entries of a phase. With `mutateFirst` and a prefilter, mutations of both failure policies share entries
+ * Chooses the entries of a phase. With `mutateFirst`, mutations of both failure policies share entries
  * (mixed-entries.ts) if that makes fewer calls.
  */
 export function layOutEntries(phase: Phase, views: Views, options: LayoutOptions): EntryLayout {
@@ -80,16 +81,13 @@ export function layOutEntries(phase: Phase, views: Views, options: LayoutOptions
   if (phase === 'validate') return validatingLayout(layOut, views[0], options);
 
   const unmixed = mutatingLayout(layOut, planEntries, views[0], options);
-  const mayMix = options.mutateFirst && options.isFiltered && unmixed.entries.length > 1;
-  if (!mayMix) return unmixed;
+  const canGuard = !options.lacksGuards && options.lacks !== 'conditions';
+  if (!options.mutateFirst || !canGuard || unmixed.entries.length < 2) return unmixed;
 
-  const unmixable = new Set(
-    views.flatMap((view) =>
-      boundIn(view, phase, options).flatMap((bound) => (canMix(bound, view) ? [] : bound.binding.name)),
-    ),
-  );
-  const mixed = mutatingLayout(layOut, (bound) => planMixedEntries(bound, unmixable), views[0], options);
-  return mostCalls(mixed, options) < mostCalls(unmixed, options) ? mixed : unmixed;
+  // Even without a prefilter, an entry with `IfNeeded` is called again after the patch of the next one.
+  const calls = (layout: EntryLayout): number => mostCalls(layout, { isFiltered: true });
+  const mixed = mutatingLayout(layOut, planMixedEntries, views[0], options);
+  return mixed.entries.some(({ isMixed }) => isMixed) && calls(mixed) < calls(unmixed) ? mixed : unmixed;
 }
 
 /**
@@ -178,13 +176,13 @@ function layoutMaker(phase: Phase, views: Views, options: LayoutOptions): (group
 
 /**
  * Counts the most calls that one request can make. With a prefilter, an entry with `IfNeeded` counts twice, since it is
- * in the late configuration too.
+ * in the late configuration too. Without one, a mixed entry does, since its guard is called too.
  */
-function mostCalls({ entries }: EntryLayout, { isFiltered }: LayoutOptions): number {
-  const calls = entries.map(({ webhook }, index) => ({
+function mostCalls({ entries }: EntryLayout, { isFiltered }: Pick<LayoutOptions, 'isFiltered'>): number {
+  const calls = entries.map(({ webhook, isMixed }, index) => ({
     rules: scopedRules(webhook),
     namespaces: webhook.namespaceSelector?.matchExpressions ?? [],
-    weight: isFiltered && webhook.reinvocationPolicy === 'IfNeeded' ? 2 : 1,
+    weight: (isFiltered || isMixed) && webhook.reinvocationPolicy === 'IfNeeded' ? 2 : 1,
     key: String(index),
   }));
   return heaviestChains(calls)[0]?.weight ?? 0;

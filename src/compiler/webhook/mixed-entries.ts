@@ -2,58 +2,29 @@
  * Lets mutations with `failurePolicy: Fail` and with `Ignore` share an entry, so that one call applies all their
  * patches. Such an entry is *mixed*.
  *
- * Its closed webhook has the filters of the `Fail` policies, so an outage refuses the same requests as without mixing.
- * Its open webhook gets the requests that only an `Ignore` policy needs. Either call runs all the policies.
+ * Its open webhook comes first, gets each request that any of the policies needs, and runs them all. Its closed webhook
+ * is a *guard*: it has the conditions of the `Fail` policies, and runs only those. After their patches these conditions
+ * are false, so the guard is called only if the first call has failed, or has left one of them undecided. An outage
+ * therefore refuses the same requests as without mixing.
  *
  * An entry is a set of bindings that the function evaluates in one call (entries.ts). layout.ts mixes entries where
  * that saves calls.
  */
-import { extensionsOf } from '#compiler/compile/expressions/extension-calls.ts';
-import { casesOf } from '#compiler/prefilter';
-import { type CompiledPolicies, expressionsOf, isAlwaysBundled, readsName } from '#engine/policy';
 import { groupsOf } from '#engine/values';
 import { digestOfChecks } from '#engine/webhook';
 import { type EntryPlan, MOST_CHECKED, type PolicyWithBinding, planEntries } from './entries.ts';
+import type { EntryShard, RoutingEntry } from './routing-entry.ts';
 
 /**
- * Whether a binding can be in a mixed entry. `view` has its params.
- *
- * The patch of the open webhook's call can make the closed one's condition true, so a policy must bear running twice.
- * And the function fails a closed webhook's call if any policy is undecided, which an `Ignore` policy must not cause.
+ * Like `planEntries`, but it mixes the bindings that have `reinvocationPolicy: IfNeeded`. Only those bear the guard's
+ * call, which can run them a second time.
  */
-export function canMix(bound: PolicyWithBinding, view: CompiledPolicies): boolean {
-  return bound.reinvocationPolicy === 'IfNeeded' && (bound.failurePolicy === 'Fail' || isAlwaysDecided(bound, view));
-}
-
-/** Whether the function needs nothing but the request and the bundle: no facts, no registry, and no custom schema. */
-function isAlwaysDecided({ policy, binding, terms }: PolicyWithBinding, { params }: CompiledPolicies): boolean {
-  const { paramKind } = policy;
-  const { paramRef } = binding;
-  const ofKind = params.filter(
-    ({ apiVersion, kind }) => apiVersion === paramKind?.apiVersion && kind === paramKind?.kind,
-  );
-
-  const hasParams = !paramKind || !paramRef || isAlwaysBundled(paramKind, paramRef, ofKind);
-  const readsFacts = ['namespaceObject', 'authorizer'].some((name) => readsName(expressionsOf(policy), name));
-  const hasKnownKinds = terms.flatMap(({ rule }) => casesOf(rule)).every(({ version }) => version !== undefined);
-  return hasParams && hasKnownKinds && !readsFacts && extensionsOf(policy).length === 0;
-}
-
-/**
- * Like `planEntries`, but it mixes the bindings that have `reinvocationPolicy: IfNeeded`. It mixes all of them or
- * none, because an entry's name cannot tell some `Ignore` policies from others. `unmixable` has the names of the
- * bindings for which `canMix` is false.
- */
-export function planMixedEntries(
-  bound: readonly PolicyWithBinding[],
-  unmixable: ReadonlySet<string>,
-): readonly EntryPlan[] {
+export function planMixedEntries(bound: readonly PolicyWithBinding[]): readonly EntryPlan[] {
   const reinvoked = bound.filter(({ reinvocationPolicy }) => reinvocationPolicy === 'IfNeeded');
   const hasBothPolicies = groupsOf(reinvoked, ({ failurePolicy }) => failurePolicy).length > 1;
   // With more selectors than that, the function would need facts to match some of them.
   const fitsSelectors = groupsOf(reinvoked, ({ checks }) => digestOfChecks(checks)).length <= MOST_CHECKED;
-  if (!hasBothPolicies || !fitsSelectors || reinvoked.some(({ binding }) => unmixable.has(binding.name)))
-    return planEntries(bound);
+  if (!hasBothPolicies || !fitsSelectors) return planEntries(bound);
 
   const asFailing = bound.map((member) =>
     reinvoked.includes(member) ? { ...member, failurePolicy: 'Fail' as const } : member,
@@ -64,4 +35,19 @@ export function planMixedEntries(
     const { failurePolicy: _, ...scope } = plan.scope;
     return { ...plan, scope, isMixed: true };
   });
+}
+
+/** Returns the webhooks of a mixed entry in the order of their calls. */
+export function guardedParts(open: readonly EntryShard[], closed: readonly EntryShard[]): readonly EntryShard[] {
+  if (closed.length === 0) return open;
+
+  return [
+    ...open.map((part): EntryShard => ({ ...part, role: 'guarded' })),
+    ...closed.map((part): EntryShard => ({ ...part, role: 'guard' })),
+  ];
+}
+
+/** Whether any of these entries has a guard. An older function does not know what that asks of it. */
+export function hasGuards(entries: readonly RoutingEntry[]): boolean {
+  return entries.some(({ parts = [] }) => parts.some(({ role }) => role === 'guard'));
 }

@@ -6,12 +6,13 @@
  * others. A routing records what its closed webhooks were made for (`Prefilter` in routing-entry.ts). This file
  * compares that record with the present policies, by the digests of their bindings, and evaluates no CEL.
  */
-import { type BindingSubject, NEEDS_PATCH, NO_ROOM, TOO_MANY_SELECTORS } from '#compiler/prefilter';
+import { type BindingSubject, NO_ROOM, TOO_MANY_SELECTORS } from '#compiler/prefilter';
 import type { Diagnostic } from '#engine/diagnostics';
 import {
   type CompiledMutatingPolicy,
   type CompiledPolicies,
   exceptionsInPhase,
+  NEEDS_PATCH,
   namesPolicy,
   type Phase,
 } from '#engine/policy';

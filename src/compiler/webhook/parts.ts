@@ -8,6 +8,7 @@
 import { IS_API_SERVER, IS_IN_OWN_NAMESPACE, type ShardFilter, sparedCondition } from '#compiler/prefilter';
 import { type MatchCondition, NAMESPACE_NAME } from '#engine/kubernetes';
 import { isExcluded, NOT_EXCLUDED, OWN_NAMESPACE } from '#engine/webhook';
+import { guardedParts } from './mixed-entries.ts';
 import type { EntryShard, RoutingEntry } from './routing-entry.ts';
 
 /** How the names of a prefilter's match conditions begin. */
@@ -72,6 +73,7 @@ export function filteredParts(
   const openParts = (marks: readonly MatchCondition[]): readonly EntryShard[] =>
     shardParts({ name, failurePolicy: 'Ignore' }, [...keptConditions(entry), ...marks], open);
   if (entry.phase === 'validate') return [...closedParts, ...openParts([])];
+  if (entry.isMixed) return guardedParts(openParts([]), closedParts);
 
   // The condition changes nothing, but tells timeouts.ts that other requests do not wait for this webhook.
   const marks = isOpenOnlyForSpared ? [{ name: SPARED, expression: IS_API_SERVER.text }] : [];

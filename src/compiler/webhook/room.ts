@@ -19,6 +19,7 @@ import {
   withoutFilter,
 } from '#compiler/prefilter';
 import type { MatchCondition } from '#engine/kubernetes';
+import { GUARDED } from '#engine/webhook';
 import { type EntrySettings, MOST_CHECKED } from './entries.ts';
 import { keptConditions, sparesOwnNamespace } from './parts.ts';
 import { countWebhookCopies, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
@@ -78,7 +79,8 @@ export function caBundleLengthOf(pem = ''): number {
  * names must also fit into its path.
  */
 export function leavesRoomForFilters(entries: readonly RoutingEntry[], options: RoomOptions): boolean {
-  if (options.callsService && entries.some(({ name }) => name.length > LONGEST_NAME_IN_SERVICE_PATH)) return false;
+  const lengthInPath = ({ name, isMixed }: RoutingEntry): number => (isMixed ? `${GUARDED}.${name}` : name).length;
+  if (options.callsService && entries.some((entry) => lengthInPath(entry) > LONGEST_NAME_IN_SERVICE_PATH)) return false;
 
   const room = { ...options, entries };
   return (
@@ -225,6 +227,7 @@ function roomFor(entry: RoutingEntry, filters: Filters, room: SharedRoom): Room 
     rules: scopedRules(entry.webhook),
     kubernetes: room.kubernetes,
     sparesOwnNamespace: sparesOwnNamespace(room.excluded),
+    hasGuard: entry.isMixed === true,
   };
 }
 

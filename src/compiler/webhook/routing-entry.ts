@@ -70,6 +70,8 @@ export interface EntryShard
   readonly rules?: readonly WebhookRule[];
   /** Set if it is in the second mutating configuration, which runs after the webhooks of others. */
   readonly isLate?: true;
+  /** Set for the open webhook of a mixed entry, and for the closed one that follows it (mixed-entries.ts). */
+  readonly role?: 'guarded' | 'guard';
   /** Set if a request can go to both a closed and an open webhook. It lets the function count each decision once. */
   readonly pair?: Pair;
 }
@@ -123,7 +125,7 @@ export function scopedRules({ rules = [] }: Pick<Webhook, 'rules'>): readonly Ru
 export function webhooksOf({
   webhook,
   parts,
-}: RoutingEntry): readonly (RoutingEntry['webhook'] & Pick<EntryShard, 'isLate' | 'pair'>)[] {
+}: RoutingEntry): readonly (RoutingEntry['webhook'] & Pick<EntryShard, 'isLate' | 'pair' | 'role'>)[] {
   return parts?.map((part) => ({ ...webhook, ...part })) ?? [webhook];
 }
 

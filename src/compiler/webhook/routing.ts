@@ -77,6 +77,8 @@ export interface RoutingOptions {
   readonly splitsVersions?: boolean;
   /** The API server answers the policies' access checks, because it has other authorizers than RBAC. */
   readonly carriesAccess?: boolean;
+  /** The function is too old for guards, so mutations with `Fail` and with `Ignore` share no call (mixed-entries.ts). */
+  readonly lacksGuards?: boolean;
   /** The webhooks call a Service, also if `service` is not set. */
   readonly callsService?: boolean;
   /** The length of their `caBundle`, in base64. Each webhook has a copy. */
@@ -155,7 +157,7 @@ export function planRouting(
 
 /** Fills in the defaults of the options that layout.ts needs, and decides whether the entries get a prefilter. */
 function layoutOptionsOf(main: CompiledPolicies, settings: EntrySettings, options: RoutingOptions): LayoutOptions {
-  const { mutateFirst = false, splitsVersions = false, carriesAccess = false } = options;
+  const { mutateFirst = false, splitsVersions = false, carriesAccess = false, lacksGuards = false } = options;
   const { kubernetes, timeoutSeconds = DEFAULT_TIMEOUT_SECONDS, caBundleLength = 0 } = options;
 
   return {
@@ -163,6 +165,7 @@ function layoutOptionsOf(main: CompiledPolicies, settings: EntrySettings, option
     mutateFirst,
     splitsVersions,
     carriesAccess,
+    lacksGuards,
     kubernetes,
     timeoutSeconds,
     caBundleLength,
@@ -195,7 +198,7 @@ function diagnosticsOf(
     ...leftOutWarnings(routing),
     ...(routing.lacks === 'conditions' ? [] : warnOfUnsparedObjects(routing.entries, ownObjects)),
     ...stallWarnings(routing, main, kubernetes),
-    ...timeoutWarnings(routing),
+    ...timeoutWarnings(routing, main),
     ...(routing.failClosed ? enforced.flatMap(leftOpen) : []),
     ...plans.flatMap((plan) => mixedVersions(plan.bound, main)),
     ...refusals(PROVIDER_FACTS[provider], !service, planned),

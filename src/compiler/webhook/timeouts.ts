@@ -6,6 +6,9 @@
  * one request can match together.
  */
 import type { Diagnostic } from '#engine/diagnostics';
+import type { CompiledPolicies } from '#engine/policy';
+import { groupsOf } from '#engine/values';
+import { digestOfChecks, policiesOfEntry } from '#engine/webhook';
 import { type CallChain, heaviestChains, type PossibleCall } from './call-chains.ts';
 import { isForSpared } from './parts.ts';
 import { type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
@@ -13,6 +16,8 @@ import { mayMatchNamespaces } from './scopes.ts';
 
 /** k8s: the API server ends a write after this time (apiserver: endpoints/handlers, `requestTimeoutUpperBound`). */
 export const REQUEST_SECONDS = 34;
+
+export const TIMEOUTS_ADD_UP = 'timeouts-add-up';
 
 interface TimedRouting {
   readonly entries: readonly RoutingEntry[];
@@ -28,9 +33,9 @@ interface Wait extends PossibleCall {
 
 /**
  * Returns at most one warning, for the resource whose requests can wait longest. It first considers a function that
- * hangs, and then one that is slow but answers. All webhooks of a routing have the same timeout.
+ * hangs, and then one that is slow but answers. All webhooks of a routing have the same timeout. `view` has the policies.
  */
-export function timeoutWarnings(routing: TimedRouting): readonly Diagnostic[] {
+export function timeoutWarnings(routing: TimedRouting, view: CompiledPolicies): readonly Diagnostic[] {
   const timeout = routing.entries[0]?.webhook.timeoutSeconds ?? 0;
   const waits = waitsIn(routing.entries);
   const overlongChain = (calls: readonly Wait[]): CallChain<Wait> | undefined => {
@@ -42,10 +47,10 @@ export function timeoutWarnings(routing: TimedRouting): readonly Diagnostic[] {
 
   // A webhook that fails closed ends the request at once, so only the others add up while the function hangs.
   const hanging = overlongChain(waits.filter(({ failsOpen }) => failsOpen));
-  if (hanging) return [timeoutWarning(hangingText(hanging, timeout), hanging, routing)];
+  if (hanging) return [timeoutWarning(hangingText(hanging, timeout), hanging, routing, view)];
 
   const slow = overlongChain(waits.filter(({ isMutating }) => isMutating).map((wait) => ({ ...wait, weight: 1 })));
-  return slow ? [timeoutWarning(slowText(slow, timeout), slow, routing)] : [];
+  return slow ? [timeoutWarning(slowText(slow, timeout), slow, routing, view)] : [];
 }
 
 /**
@@ -75,12 +80,33 @@ function waitsIn(entries: readonly RoutingEntry[]): readonly Wait[] {
 
 function hangingText({ request, calls, weight }: CallChain<Wait>, timeout: number): string {
   const needsReinvocation = calls.length * timeout < REQUEST_SECONDS;
-  const premise = needsReinvocation ? ', if another webhook changes the object and so causes a reinvocation' : '';
-  return `while the function hangs, a request for ${request.resources} can wait for ${weight} calls of ${timeout} seconds each${premise}. The API server gives up after ${REQUEST_SECONDS} seconds, and then refuses even a compliant request`;
+  const premise = needsReinvocation ? ' and another webhook changes the object' : '';
+  return `if the function hangs${premise}, a request for ${request.resources} can wait for ${weight} calls of ${timeout} seconds`;
 }
 
 function slowText({ request, weight }: CallChain<Wait>, timeout: number): string {
-  return `a request for ${request.resources} can make ${weight} calls of up to ${timeout} seconds each, and the API server gives up after ${REQUEST_SECONDS} seconds. So a slow function can fail it although each call is in time, and one that hangs refuses it`;
+  return `if the function is slow, a request for ${request.resources} can wait for ${weight} calls of up to ${timeout} seconds`;
+}
+
+/**
+ * Names the mutations that keep the calls of a chain apart: all but the largest group of those that could share one.
+ * If there is only that group, its own reinvocation is the cause.
+ */
+function policiesWithFurtherCalls({ calls }: CallChain<Wait>, view: CompiledPolicies): readonly string[] {
+  const entries = new Set(calls.filter(({ isMutating }) => isMutating).map(({ entry }) => entry));
+  const members = [...entries].flatMap(({ name, checks, isMixed }) =>
+    policiesOfEntry(view, 'mutate', name).mutating.map((policy) => ({
+      name: policy.name,
+      runsOnce: policy.reinvocationPolicy !== 'IfNeeded',
+      call: [policy.reinvocationPolicy, isMixed ? '' : policy.failurePolicy, digestOfChecks(checks)].join(),
+    })),
+  );
+
+  const [main, ...others] = groupsOf(members, ({ call }) => call).toSorted(
+    (a, b) => Number(a[0].runsOnce) - Number(b[0].runsOnce) || b.length - a.length,
+  );
+  const causing = others.length > 0 ? others.flat() : (main ?? []);
+  return [...new Set(causing.map(({ name }) => name))].sort();
 }
 
 /** Writes the advice on how to make fewer mutating calls, by what keeps the calls of a chain apart. */
@@ -92,9 +118,9 @@ function fewerCallsText({ mutateFirst }: TimedRouting, { calls }: CallChain<Wait
 
   const hasOneName = entries.every(({ name }) => name === entries[0]?.name);
   if (hasOneName) return 'give the mutations `reinvocationPolicy: Never`, if they need not see what other webhooks add';
-  return entries.some(({ name }) => name.split('.').includes('ignore'))
-    ? 'give the mutations the same `failurePolicy`: one with `Ignore` gets calls of its own if it needs cluster data, is for a custom kind, or has `reinvocationPolicy: Never`'
-    : 'give the mutations the same `reinvocationPolicy`, API versions and `authorizer` conditions, so that they share a call';
+  return entries.some(({ webhook }) => webhook.reinvocationPolicy !== 'IfNeeded')
+    ? 'give all mutations `reinvocationPolicy: IfNeeded`, so that they share a call'
+    : 'give the mutations the same API versions and `authorizer` conditions, so that they share a call';
 }
 
 function fewerSelectorsText(entries: readonly RoutingEntry[]): string {
@@ -110,12 +136,21 @@ function fewerSelectorsText(entries: readonly RoutingEntry[]): string {
 const SHORTEST_ADVISED_SECONDS = 2;
 
 /** Builds the warning. Its help names the longest timeout with which the chain would fit, if there is one. */
-function timeoutWarning(message: string, chain: CallChain<Wait>, routing: TimedRouting): Diagnostic {
+function timeoutWarning(
+  wait: string,
+  chain: CallChain<Wait>,
+  routing: TimedRouting,
+  view: CompiledPolicies,
+): Diagnostic {
+  const names = policiesWithFurtherCalls(chain, view);
+  const cause = names.length > 0 ? ` because of ${names.join(', ')}` : '';
+  const message = `${wait}${cause}, but the API server gives up after ${REQUEST_SECONDS} seconds and refuses it`;
+
   const fitting = Math.floor((REQUEST_SECONDS - 1) / chain.weight);
   const remedies = [
     ...(fitting >= SHORTEST_ADVISED_SECONDS ? [`set \`timeoutSeconds: ${fitting}\` in postern.yaml`] : []),
     fewerCallsText(routing, chain),
   ];
   const help = `${remedies.join(', or ')} (docs/guides/fail-modes.md#a-function-that-hangs)`;
-  return { severity: 'warning', code: 'timeouts-add-up', message, help };
+  return { severity: 'warning', code: TIMEOUTS_ADD_UP, message, lists: [names], help };
 }

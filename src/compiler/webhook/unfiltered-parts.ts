@@ -14,6 +14,7 @@ import { commonRule, EVERYTHING, OWN_NAMESPACE, policiesOfEntry } from '#engine/
 import { allOf } from './condition-text.ts';
 import { boundIn, type EntryPlan } from './entries.ts';
 import { meetsAnyText } from './filter.ts';
+import { guardedParts } from './mixed-entries.ts';
 import { OWN_NAMESPACE_PREFIX, refusableCondition, SPARED, sparesOwnNamespace } from './parts.ts';
 import { checkableTerms, selectionOf, type WebhookSettings } from './plain-entry.ts';
 import type { EntryShard, RoutingEntry } from './routing-entry.ts';
@@ -70,9 +71,12 @@ function closedTermsOf(
   return terms.every((term) => includesTerm(closedTerms, term)) ? undefined : closedTerms;
 }
 
-/** Builds two copies of the plain webhook, one with a further condition and one with its negation. */
+/**
+ * Builds two copies of the plain webhook, one with a further condition and one with its negation. The open webhook of a
+ * mixed entry needs no such condition, because it gets all requests.
+ */
 function partsByCondition(
-  { webhook: { name, matchConditions = [] } }: RoutingEntry,
+  { webhook: { name, matchConditions = [] }, isMixed }: RoutingEntry,
   closedTerms: readonly MatchTerm[] | undefined,
   { excluded }: WebhookSettings,
 ): readonly EntryShard[] {
@@ -86,10 +90,11 @@ function partsByCondition(
     open = { name: 'postern/needs-no-verdict', expression: `!(${expression})` };
   }
 
-  return [
-    { name, failurePolicy: 'Fail', matchConditions: [...matchConditions, closed] },
-    { name: `open.${name}`, failurePolicy: 'Ignore', matchConditions: [...matchConditions, open] },
-  ];
+  const closedPart: EntryShard = { name, failurePolicy: 'Fail', matchConditions: [...matchConditions, closed] };
+  const openPart: EntryShard = { name: `open.${name}`, failurePolicy: 'Ignore' };
+  if (isMixed) return guardedParts([openPart], [closedPart]);
+
+  return [closedPart, { ...openPart, matchConditions: [...matchConditions, open] }];
 }
 
 /**

@@ -18,6 +18,7 @@ import { type Attributes, attributesOf } from './matching/attributes.ts';
 import { labelReader } from './matching/match-request.ts';
 import { dispatchMutating, type MutatingResult } from './mutating/dispatch-mutating.ts';
 import { patchersOnce } from './mutating/find-patcher.ts';
+import type { Guard } from './mutating/guard.ts';
 import { errorStatus } from './mutating/policy-errors.ts';
 import { reinvocation } from './mutating/reinvocation.ts';
 import type { Answer, Outcome, Phase, Skipped, Verdict } from './outcome.ts';
@@ -31,8 +32,17 @@ import { filterWarnings } from './validating/warnings.ts';
  * here. In the validating phase the request must have the mutated object, with its generated name. `work` bounds the
  * whole review.
  */
-export function admit(set: PolicySet, phase: Phase, request: AdmissionRequest, facts: Facts, work: Work): Answer {
-  const input: Input = { set, attributes: attributesOf(request, phase), facts, work, skipped: [] };
+export function admit(
+  set: PolicySet,
+  phase: Phase,
+  request: AdmissionRequest,
+  facts: Facts,
+  work: Work,
+  guard?: Guard,
+): Answer {
+  const attributes = attributesOf(request, phase);
+  const skipped = guard ? [...guard.undecided] : [];
+  const input: Input = { set, attributes, facts, work, skipped, isGuarded: guard !== undefined };
   try {
     return phase === 'mutate' ? admitMutating(input) : admitValidating(input);
   } catch (thrown) {
@@ -47,6 +57,7 @@ interface Input {
   readonly facts: Facts;
   readonly work: Work;
   readonly skipped: Skipped[];
+  readonly isGuarded: boolean;
 }
 
 function admitValidating(input: Input): Answer {
@@ -131,7 +142,8 @@ function withObject(dispatch: Dispatch, object: JsonObject | null, facts: Facts)
   return { ...dispatch, attributes, checkObjects: objectCheck(attributes, facts, dispatch.work) };
 }
 
-function openDispatch(phase: Phase, { set, attributes, facts, work, skipped }: Input, journal: Journal): Dispatch {
+function openDispatch(phase: Phase, input: Input, journal: Journal): Dispatch {
+  const { set, attributes, facts, work, skipped, isGuarded } = input;
   return {
     phase,
     set,
@@ -139,6 +151,7 @@ function openDispatch(phase: Phase, { set, attributes, facts, work, skipped }: I
     facts: factsReader(facts),
     collector: needsCollector(),
     skipped,
+    isGuarded,
     journal,
     access: accessValues(attributes, facts),
     images: set.compiled.attestors && new ImageFacts(set.compiled.attestors, facts.images),

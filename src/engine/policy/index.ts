@@ -20,6 +20,7 @@ export type {
   Help,
   PolicyClass,
 } from './compiled/format.ts';
+export { PATCH_RESULTS, type PatchResult } from './compiled/format.ts';
 export { type EvaluatedCode, languageOf, loadPolicies } from './compiled/load-policies.ts';
 export { type PolicySet, withDataOf } from './compiled/policy-set.ts';
 export {
@@ -98,6 +99,8 @@ export {
 } from './matching/ownership.ts';
 export { bundledParams, collectParams, isAlwaysBundled, paramKindError } from './matching/params.ts';
 export { CONTROLLER_LABELS, RESTORE_LABEL, RESTORED_FORMS } from './matching/restored.ts';
+export type { Guard } from './mutating/guard.ts';
+export { declaresNeedsPatch, NEEDS_PATCH } from './mutating/may-patch.ts';
 export { patchStructs } from './mutating/object-values.ts';
 export type {
   Answer,

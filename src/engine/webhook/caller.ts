@@ -1,6 +1,6 @@
 /**
- * The last segment of a webhook's URL: `routing-<id>[.open][.pair-<hashes>][.<name of the entry>][.s-<suffix>]`. This module is for the
- * function as well. A function that does not know a word takes it for a part of the entry's name, where unknown words restrict nothing.
+ * The last segment of a webhook's URL: `routing-<id>[.open][.guarded][.pair-<hashes>][.<name of the entry>][.s-<suffix>]`.
+ * This module is for the function as well. A function that does not know a word takes it for a part of the entry's name, where unknown words restrict nothing.
  */
 import type { Pair } from './pair.ts';
 
@@ -9,6 +9,10 @@ export interface Caller {
   readonly routing?: string;
   /** Whether the URL says that the API server admits the request when the call fails. */
   readonly failsOpen: boolean;
+  /** Set if a webhook that fails closed follows this one, for the mutations with `failurePolicy: Fail`. */
+  readonly isGuarded?: true;
+  /** Set for the webhooks of `serve -f` and `npm run dev`, which name no routing, and fail open for all policies. */
+  readonly isTrial?: true;
   /** Set if the API server can call another webhook of the entry for the same request. */
   readonly pair?: Pair;
   /** The name of the entry (`entryName`), or `PROBE`. */
@@ -20,13 +24,21 @@ export interface Caller {
 /** The name of the entry that only probes reach. */
 export const PROBE = 'probe';
 
+/** The word for `isGuarded`. */
+export const GUARDED = 'guarded';
+
+/** The word for `isTrial`. It is none that somebody would give to an entry by hand. */
+const TRIAL = 'postern-dev';
+
 /** k8s: each segment of a Service's path must be a DNS subdomain. */
 const LONGEST_SEGMENT = 253;
 
-export function callerText({ routing, failsOpen, pair, entry, suffix }: Caller): string {
-  if (routing === undefined) return entry;
+export function callerText({ routing, failsOpen, isGuarded, isTrial, pair, entry, suffix }: Caller): string {
+  if (routing === undefined) return [isTrial ? TRIAL : '', entry].filter((word) => word !== '').join('.');
   const text = (paired: string): string =>
-    [`routing-${routing}`, failsOpen ? 'open' : '', paired, entry].filter((word) => word !== '').join('.');
+    [`routing-${routing}`, failsOpen ? 'open' : '', isGuarded ? GUARDED : '', paired, entry]
+      .filter((word) => word !== '')
+      .join('.');
   const paired = pair ? ['pair', pair.fingerprint, ...pair.open].join('-') : '';
   // Both webhooks must say the pair, or neither: the length is that of the longer one.
   const length = `routing-${routing}.open.${paired}.${entry}`.length;
@@ -48,9 +60,21 @@ export function withoutSuffixes(text: string): string {
 }
 
 function parseWithoutSuffix(text: string): Caller {
-  const [, routing, open, hashes, entry = ''] =
-    /^routing-([0-9a-f]+)(\.open)?(?:\.pair-([0-9a-f-]+))?(?:\.(.+))?$/.exec(text) ?? [];
-  if (routing === undefined) return { failsOpen: text.split('.').includes('ignore'), entry: text };
+  const [, routing, open, guarded, hashes, entry = ''] =
+    /^routing-([0-9a-f]+)(\.open)?(\.guarded)?(?:\.pair-([0-9a-f-]+))?(?:\.(.+))?$/.exec(text) ?? [];
+  if (routing === undefined) return parseWithoutRouting(text);
   const [fingerprint, ...others] = hashes?.split('-') ?? [];
-  return { routing, failsOpen: open !== undefined, ...(fingerprint && { pair: { fingerprint, open: others } }), entry };
+  return {
+    routing,
+    failsOpen: open !== undefined,
+    ...(guarded !== undefined && { isGuarded: true }),
+    ...(fingerprint && { pair: { fingerprint, open: others } }),
+    entry,
+  };
+}
+
+function parseWithoutRouting(text: string): Caller {
+  const [first, ...others] = text.split('.');
+  if (first === TRIAL) return { failsOpen: true, isTrial: true, entry: others.join('.') };
+  return { failsOpen: [first, ...others].includes('ignore'), entry: text };
 }

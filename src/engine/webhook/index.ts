@@ -1,5 +1,5 @@
 export { type AccessArgument, type AccessCheck, accessChecksIn } from './access-checks.ts';
-export { type Caller, callerText, PROBE, parseCaller, withoutSuffixes } from './caller.ts';
+export { type Caller, callerText, GUARDED, PROBE, parseCaller, withoutSuffixes } from './caller.ts';
 export { accessWord, carriedAccess } from './carried-access.ts';
 export type {
   ClientConfig,
@@ -25,7 +25,7 @@ export {
 export { isExcluded, NOT_EXCLUDED, outsideOfNames, outsideOfPatterns } from './excluded.ts';
 export { hashOf } from './hash.ts';
 export { hasRange } from './name-range.ts';
-export { API_SERVER, decisionsOfCall, fingerprintOf, OWN_NAMESPACE, type Pair } from './pair.ts';
+export { API_SERVER, decisionsOfCall, fingerprintOf, isSpared, OWN_NAMESPACE, type Pair } from './pair.ts';
 export { carriedChecksOf, type Lacking } from './policy-access.ts';
 export { requirementsOf } from './requirements.ts';
 export { commonRule, coversRule, EVENT_GROUPS, EVERYTHING, mergeRules, type Rule, restOfRule } from './rules.ts';

@@ -21,6 +21,11 @@ export const API_SERVER = 'system:apiserver';
 /** The namespace of everything that postern runs in a cluster. */
 export const OWN_NAMESPACE = 'postern';
 
+/** Whether the webhooks that fail closed leave a request out, so that no outage refuses it. */
+export function isSpared(username: string | undefined, namespace: string | undefined): boolean {
+  return username === API_SERVER || namespace === OWN_NAMESPACE;
+}
+
 /** A hash of all that decides which requests the bindings of an entry deny. Messages and the dates of exceptions are not in it. */
 export function fingerprintOf({ validating, params, activeExceptions = [] }: CompiledPolicies): string {
   const paramsOfKind = memo<string>(validating.length);
@@ -80,8 +85,7 @@ export function decisionsOfCall(
   { open }: Pair,
   { failsOpen, username, namespace }: Call,
 ): readonly Decision[] {
-  // The closed webhook leaves these requests out.
-  if (username === API_SERVER || namespace === OWN_NAMESPACE) return decisions;
+  if (isSpared(username, namespace)) return decisions;
   const denying = decisions.filter(({ action, ignored }) => action === 'Deny' || (action === 'Error' && !ignored));
   const closed = new Set(denying.flatMap(({ binding }) => (binding && !open.includes(hashOf(binding)) ? binding : [])));
   // The error of a whole policy has no binding, and both calls count it.

@@ -5,8 +5,8 @@
  * If no mutation changes the original object, each sees that object, so it is enough to ask them all about it. The
  * result must not be false where a mutation fails, because that failure can deny.
  */
-import { NEEDS_PATCH } from '#compiler/prefilter';
 import { type Expr as Cel, constantString } from '#engine/cel';
+import { NEEDS_PATCH } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { FALSE, identifier, local, node, TRUE } from '../ir/expr.ts';
 import { or } from '../ir/logic.ts';
@@ -102,7 +102,7 @@ function someItemChanges(macro: string, range: Cel, args: readonly Cel[], contex
 /** Only `add` and `replace` can be told to change nothing. */
 function setsAnotherValue(operation: PatchLiteral, context: PathSurroundings): IrExpr {
   const [path, value] = [patchFieldOf(operation, 'path'), patchFieldOf(operation, 'value')];
-  const isSetting = ['add', 'replace'].includes(constantString(patchFieldOf(operation, 'op')) ?? '');
-  const field = isSetting && path && valueAtPath(path, context);
+  const op = constantString(patchFieldOf(operation, 'op'));
+  const field = (op === 'add' || op === 'replace') && path && valueAtPath(path, context, op === 'replace');
   return field && value ? differsFrom(field, value, context) : TRUE;
 }

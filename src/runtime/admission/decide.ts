@@ -1,7 +1,16 @@
 /** From a request to an outcome: asks the engine, gets the facts that it lacks, and asks again. */
 
 import type { AdmissionRequest } from '#engine/kubernetes';
-import { type Fact, type Facts, type Needs, NO_FACTS, type Outcome, type Phase, type Undecided } from '#engine/policy';
+import {
+  type Fact,
+  type Facts,
+  type Guard,
+  type Needs,
+  NO_FACTS,
+  type Outcome,
+  type Phase,
+  type Undecided,
+} from '#engine/policy';
 import { Work } from '#engine/values';
 import {
   describeNeeds,
@@ -32,6 +41,8 @@ export interface EvaluationInput {
   readonly images?: ImageSource | undefined;
   /** Gets what is missing before anything is fetched. It may throw to end the decision. */
   readonly onNeeds?: ((needs: Needs & { readonly denial?: Outcome }) => void) | undefined;
+  /** Set if a webhook that fails closed follows this call, and can get this request. */
+  readonly guard?: Guard | undefined;
   /** Bounds the evaluation; by default `MAX_STEPS`. */
   readonly work?: Work;
 }
@@ -53,7 +64,7 @@ export async function decide(question: EvaluationInput): Promise<FinalOutcome | 
   let denial: Outcome | undefined;
 
   for (let rounds = 0; ; rounds++) {
-    const answer = engine.admit(phase, request, { images: images.read, ...facts }, work);
+    const answer = engine.admit(phase, request, { images: images.read, ...facts }, work, question.guard);
     // A later round can run out of time before it reaches the policy that has denied.
     if (answer.kind === 'undecided') return denial ? { kind: 'decided', outcome: denial, rounds } : answer;
     if (answer.kind === 'outcome') return { kind: 'decided', outcome: answer, rounds };

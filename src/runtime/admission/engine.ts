@@ -6,6 +6,7 @@ import {
   admit,
   type CompiledPolicies,
   type Facts,
+  type Guard,
   loadPolicies,
   type Phase,
   type PolicySet,
@@ -15,7 +16,7 @@ import type { Work } from '#engine/values';
 import { BundleError } from '#runtime/bundle';
 
 export interface Engine {
-  admit(phase: Phase, request: AdmissionRequest, facts: Facts, work: Work): Answer;
+  admit(phase: Phase, request: AdmissionRequest, facts: Facts, work: Work, guard?: Guard): Answer;
   /** The same policies with the params and exceptions of another view, at next to no cost. */
   withDataOf?(view: CompiledPolicies): Engine;
 }
@@ -41,7 +42,7 @@ export function loadEngine(compiled: CompiledPolicies, options: EngineOptions = 
 
 function engineOf(set: PolicySet): Engine {
   return {
-    admit: (phase, request, facts, work) => admit(set, phase, request, facts, work),
+    admit: (phase, request, facts, work, guard) => admit(set, phase, request, facts, work, guard),
     withDataOf: (view) => engineOf(withDataOf(set, view)),
   };
 }

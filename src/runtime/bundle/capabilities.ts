@@ -39,6 +39,9 @@ export const FIRST_FORMAT = {
 
   /** A policy calls `images.newestAttestations`. */
   newestAttestations: 10,
+
+  /** A mutating webhook of a routing has a `role`, and its URL can have the word `guarded`. */
+  guards: 12,
 } as const;
 
 export type Capability = keyof typeof FIRST_FORMAT;

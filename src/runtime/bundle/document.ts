@@ -10,7 +10,7 @@ export function toBytes(text: string): Uint8Array<ArrayBuffer> {
 }
 
 /** The newest format of the store. `FIRST_FORMAT` in `capabilities.ts` says what each format has added. */
-export const DOCUMENT_FORMAT = 11;
+export const DOCUMENT_FORMAT = 12;
 
 /**
  * The store format that each peer must read: a function, a sender, a local copy or another command. Channels, clusters

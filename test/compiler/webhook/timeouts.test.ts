@@ -35,7 +35,7 @@ it.each([
   ],
   ['the same, just in time', [...row({}), policy('v')], { timeoutSeconds: 16 }, undefined],
   ['for other resources', [...row({ resources: ['secrets'] }), policy('v')], { timeoutSeconds: 30 }, undefined],
-  ['independent selectors', INDEPENDENT, {}, '7 calls of 5 seconds each. '],
+  ['independent selectors', INDEPENDENT, {}, '7 calls of 5 seconds because of m11, m12, m13, m14, m15, m16, but'],
   ['the same, joined', INDEPENDENT, { mutateFirst: true }, undefined],
   [
     'selectors that exclude each other',
@@ -49,9 +49,15 @@ it.each([
     { timeoutSeconds: 30 },
     'nodes',
   ],
-  ['a reinvocation', row(AGAIN), { timeoutSeconds: 20 }, 'if another webhook changes the object'],
+  ['a reinvocation', row(AGAIN), { timeoutSeconds: 20 }, 'hangs and another webhook changes the object'],
   ['the first call fails closed', [...row({}), policy('v')], { timeoutSeconds: 30, failClosed: true }, undefined],
-  ['mutations that fail closed', INDEPENDENT, { failClosed: true }, 'a slow function can fail it'],
+  ['mutations that fail closed', INDEPENDENT, { failClosed: true }, 'if the function is slow'],
+  [
+    'one that runs once among others',
+    [...row(AGAIN, AGAIN, {}), policy('v')],
+    { timeoutSeconds: 10, mutateFirst: true },
+    'because of m12, but',
+  ],
 ])('%s', (_, manifests, options, text) => {
   expect(warningOf(generate(manifests, options))?.message).toEqual(text && expect.stringContaining(text));
 });
@@ -80,13 +86,14 @@ it('so does that for a selector of a mutation of Namespaces', () => {
 
 const timed = (timeoutSeconds, { webhook, ...more } = {}) =>
   entry({ phase: 'mutate', webhook: { failurePolicy: 'Ignore', timeoutSeconds, ...webhook }, ...more });
+const NO_POLICIES = compile([]);
 const CLOSED = { webhook: { failurePolicy: 'Fail' } };
 const TWIN = { failurePolicy: 'Ignore', matchConditions: [{ name: SPARED, expression: 'true' }] };
 const validatingIn = (env) =>
   timed(17, { phase: 'validate', webhook: { namespaceSelector: { matchExpressions: [is('env', env)] } } });
 
 it.each([
-  ['a late webhook', [timed(17, { parts: [{}, {}, { isLate: true }] })], /wait for 2 calls of 17 seconds each\. /],
+  ['a late webhook', [timed(17, { parts: [{}, {}, { isLate: true }] })], /wait for 2 calls of 17 seconds/],
   [
     'validations with other selectors',
     [timed(17, { webhook: validatingIn('a').webhook }), validatingIn('b'), validatingIn('c')],
@@ -95,11 +102,11 @@ it.each([
   [
     'the twins for what no outage may refuse',
     times(2, () => timed(17, { parts: [CLOSED.webhook, TWIN] })),
-    /can make 2 calls/,
+    /is slow, .* can wait for 2 calls/,
   ],
   ['a slow mutation and a validation', [timed(17, CLOSED), timed(17, { ...CLOSED, phase: 'validate' })], undefined],
 ])('the warning for %s', (_, entries, pattern) => {
-  expect(timeoutWarnings({ entries })[0]?.message).toEqual(pattern && expect.stringMatching(pattern));
+  expect(timeoutWarnings({ entries }, NO_POLICIES)[0]?.message).toEqual(pattern && expect.stringMatching(pattern));
 });
 
 const SELECTED = { checks: { namespace: [has('env')], access: [] } };
@@ -120,11 +127,21 @@ it.each([
     true,
     /give Namespaces a mutation/,
   ],
-  ['both failure policies', [timed(17, { name: 'fail' }), timed(17, { name: 'ignore' })], true, /same `failurePolicy`/],
-  ['other entries', [timed(17, { name: 'never' }), timed(17, { name: 'ifneeded' })], true, /same `reinvocationPolicy`/],
+  [
+    'entries that are all reinvoked',
+    ['fail', 'ignore'].map((name) => timed(17, { name, webhook: AGAIN.spec })),
+    true,
+    /same API versions/,
+  ],
+  [
+    'other entries',
+    [timed(17, { name: 'never' }), timed(17, { name: 'ifneeded' })],
+    true,
+    /all mutations `reinvocationPolicy: IfNeeded`/,
+  ],
   ['one reinvoked entry', [timed(17, { webhook: AGAIN.spec })], true, /`reinvocationPolicy: Never`/],
 ])('the remedy for %s', (_, entries, mutateFirst, pattern) => {
-  expect(timeoutWarnings({ entries, mutateFirst })[0].help).toMatch(pattern);
+  expect(timeoutWarnings({ entries, mutateFirst }, NO_POLICIES)[0].help).toMatch(pattern);
 });
 
 it('`lint` finds nothing in seeded webhooks that the plan does not say', () => {

@@ -42,7 +42,7 @@ describe('decodeChannel', () => {
   it.each<readonly [string, object]>([
     ['revision 0', { channel: 1, revision: 0, digest }],
     ['a path for a digest', { channel: 1, revision: 1, digest: '../../x' }],
-    ['a newer version', { channel: 12, revision: 1, digest }],
+    ['a newer version', { channel: 13, revision: 1, digest }],
     ['an unknown member', { channel: 1, revision: 1, digest, onlyFor: ['a'] }],
     ['an invalid expiry', { channel: 1, revision: 1, digest, expires: 'soon' }],
     ['a candidate without a digest', { channel: 1, revision: 1, digest, candidate: { percent: 10 } }],

@@ -36,7 +36,7 @@ describe('decodeCluster', () => {
     ['text that is not JSON', undefined],
     ['a list', []],
     ['no version', { channel: 'a', tokens: [digest] }],
-    ['a newer version', { cluster: 12, channel: 'a', tokens: [digest] }],
+    ['a newer version', { cluster: 13, channel: 'a', tokens: [digest] }],
     ['a key that is none', { cluster: 5, channel: 'a', tokens: [digest], keys: ['ssh-ed25519 AAAA'] }],
     ['an empty list of keys', { cluster: 5, channel: 'a', tokens: [digest], keys: [] }],
     ['an unknown member', { cluster: 1, channel: 'a', tokens: [digest], allowedAddresses: ['10.0.0.0/8'] }],

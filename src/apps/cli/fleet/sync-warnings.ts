@@ -1,5 +1,7 @@
 /** The warnings of a sync, for people. */
 import { formatShortWarning, someOf } from '#authoring/output';
+import { TIMEOUTS_ADD_UP } from '#compiler/webhook';
+import type { Diagnostic } from '#engine/diagnostics';
 import { groupBy, groupsOf } from '#engine/values';
 import { leavingFix, type MovePlan, type SyncResult } from '#fleet/operations';
 
@@ -18,8 +20,14 @@ export function listWarnings(result: SyncResult): readonly string[] {
 }
 
 /** The same for the clusters that a promotion or a rollback has updated. */
-export function listClusterWarnings(clusters: SyncResult['clusters'], { policyNames }: MovePlan): readonly string[] {
-  return joinByPolicy(joinByCluster(listDiagnostics(clusters)), new Set(policyNames));
+export function listClusterWarnings(
+  clusters: SyncResult['clusters'],
+  { intent, policyNames }: MovePlan,
+): readonly string[] {
+  // The sync of the restored policies has said that, and whoever is on call has no time for it.
+  const isShown = ({ code }: Diagnostic): boolean => intent.kind !== 'rollback' || code !== TIMEOUTS_ADD_UP;
+  const shown = clusters.map((cluster) => ({ ...cluster, diagnostics: cluster.diagnostics.filter(isShown) }));
+  return joinByPolicy(joinByCluster(listDiagnostics(shown)), new Set(policyNames));
 }
 
 interface ClusterWarning {

@@ -35,6 +35,7 @@ export function webhooksWriter(
     const { documents, diagnostics } = webhookConfigurations(compiled, {
       ...address,
       name: NAME,
+      isTrial: true,
       splitsVersions: true,
     });
     const text = HEADER + writeYaml(documents);

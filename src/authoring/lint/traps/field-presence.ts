@@ -1,7 +1,7 @@
 /** Which fields an object can lack when a policy sees it. */
 import { queryExpressions } from '#compiler/compile';
-import { NEEDS_PATCH } from '#compiler/prefilter';
 import type { NativeType } from '#engine/kubernetes';
+import { NEEDS_PATCH } from '#engine/policy';
 import type { ParsedExpression } from './readings.ts';
 import type { TrapPolicy } from './trap.ts';
 

@@ -190,6 +190,19 @@ const compiledMutatingPolicy = object({
 });
 export type CompiledMutatingPolicy = TypeOf<typeof compiledMutatingPolicy>;
 
+/**
+ * What a mutation does with an object that it has patched, the worst for a native copy first:
+ *
+ * - `patches-again`: it changes the object again.
+ * - `depends-on-map-order`: it would have made another patch if the keys of a map had another order.
+ * - `still-matches`: it leaves the object alone, but a prefilter would still call for it.
+ * - `done`: a match condition or `posternNeedsPatch` is false.
+ */
+export const PATCH_RESULTS = ['patches-again', 'depends-on-map-order', 'still-matches', 'done'] as const;
+export type PatchResult = (typeof PATCH_RESULTS)[number];
+
+const testedMutation = object({ name: string, result: oneOfValues(...PATCH_RESULTS) });
+
 const compiledCustomResource = object({
   group: string,
   kind: string,
@@ -273,6 +286,11 @@ const compiledPolicies = object({
   kubernetes: oneOfValues(...EXACT_VERSIONS),
   validating: listOfShape(compiledValidatingPolicy),
   mutating: listOfShape(compiledMutatingPolicy),
+  /**
+   * Set if a mutation asks for a native copy: those of them that have patched an object of the project's tests. A stored
+   * bundle has this beside `compiled`, and one of an older command lacks it.
+   */
+  testedMutations: optionalMember(listOfShape(testedMutation)),
   /** The custom resources that are compiled along with the policies. */
   customResources: listOfShape(compiledCustomResource),
   /** How the kinds that can be mutated are merged. `link` of `#merge` checks the nodes. */

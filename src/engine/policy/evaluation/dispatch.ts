@@ -34,6 +34,8 @@ export interface Dispatch {
   readonly collector: NeedsCollector;
   /** The bindings that could not be decided so far. */
   readonly skipped: Skipped[];
+  /** Whether a guard follows this call (mutating/guard.ts). */
+  readonly isGuarded: boolean;
   readonly journal: Journal;
   readonly access: AccessValues;
   /** Absent for policies that ask nothing about images. */

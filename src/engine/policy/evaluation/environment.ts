@@ -42,7 +42,7 @@ export interface RootValues {
   readonly oldObject: JsonObject | null;
   readonly request: JsonObject;
   readonly params: Param;
-  readonly namespaceObject: JsonObject | null;
+  readonly namespaceObject: JsonObject | null | undefined;
   readonly authorizer?: Opaque | undefined;
   readonly requestResource?: Opaque | undefined;
   readonly objects?: ObjectFacts | undefined;

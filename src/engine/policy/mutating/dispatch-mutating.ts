@@ -12,6 +12,7 @@ import { isInability } from '../facts/needs.ts';
 import type { ObjectChange } from '../outcome.ts';
 import { Interrupted } from '../undecided.ts';
 import { findInvocations, type Invocation } from './find-invocations.ts';
+import { passEnder } from './guard.ts';
 import { type InvocationContext, invoke } from './invoke.ts';
 import type { PolicyError } from './policy-errors.ts';
 import type { Reinvocation } from './reinvocation.ts';
@@ -70,11 +71,14 @@ function runInvocations(
 ): PassEffects {
   const { dispatch } = context;
   const objectInKind = versionCache(dispatch);
+  const endsPass = passEnder(dispatch);
   const changes: VersionedChange[] = [];
   let lastTarget: VersionedObject | undefined;
 
   for (const invocation of invocations) {
     const target = interruptIfUndecidable(dispatch, invocation, () => objectInKind(invocation.as.kind));
+    if (endsPass?.(invocation, target)) break;
+
     const before = target.object;
     const result = interruptIfUndecidable(dispatch, invocation, () =>
       dispatch.collector.attempt(() => invoke(context, invocation, target)),

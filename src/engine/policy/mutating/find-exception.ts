@@ -14,7 +14,7 @@ import type { VersionedObject } from './versioned-object.ts';
 /** The first exception that spares the request this invocation. */
 export function findException(
   dispatch: Dispatch,
-  { loaded, as }: Invocation,
+  { loaded, as }: Pick<Invocation, 'loaded' | 'as'>,
   { object, oldObject }: VersionedObject,
 ): CompiledException | undefined {
   const { set, attributes } = dispatch;

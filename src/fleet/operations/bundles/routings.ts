@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { planRouting, type Routing, type RoutingOptions, uncoveredBindings } from '#compiler/webhook';
+import { hasGuards, planRouting, type Routing, type RoutingOptions, uncoveredBindings } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Labels } from '#engine/kubernetes';
 import {
@@ -59,7 +59,7 @@ export interface MadeRouting {
 }
 
 /** The newest format. A routing is written in the oldest format that can hold it, so that it keeps its digest. */
-const FORMAT = FIRST_FORMAT.nameRanges;
+const FORMAT = FIRST_FORMAT.guards;
 
 /** Plans a routing that covers the bundle `main`, as seen with the request's labels, and also the views `others`. */
 export function makeRouting(
@@ -171,6 +171,7 @@ function encode(routing: FleetRouting): Uint8Array<ArrayBuffer> {
 
 /** Returns the oldest store format that can hold a routing. */
 function formatOf({ facts, entries, prefilter }: FleetRouting): number {
+  if (hasGuards(entries)) return FIRST_FORMAT.guards;
   if (entries.some(({ name }) => hasRange(name))) return FIRST_FORMAT.nameRanges;
   // The number is a part of the routing's digest, so a change of it gives the cluster new webhooks.
   if (facts.narrowing) return FIRST_FORMAT.narrowing;

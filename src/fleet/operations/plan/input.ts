@@ -4,6 +4,7 @@ import type { Channel } from '#runtime/bundle';
 import type { Defaults } from '../documents/defaults.ts';
 import type { Fleet } from '../fleet.ts';
 import type { ClusterDocuments, ClusterRequest, RenderInput } from '../render/input.ts';
+import { whyNoGuards } from './guard-support.ts';
 import type { ClusterKnowledge } from './observation.ts';
 import { readPublished } from './published.ts';
 import { secretsFor } from './secrets.ts';
@@ -19,7 +20,7 @@ export type ChooseDefaults = (fleet: Fleet, input: Omit<RenderInput, 'defaults'>
 /** `channel` is the one that the cluster should follow, and need not be stored yet. Throws `InputError`. */
 export async function readRenderInput(
   fleet: Fleet,
-  { request, before, last, observed, given, presentCopy }: KnownCluster,
+  { request, before, last, observed, given, presentCopy, client }: KnownCluster,
   channel: Channel,
   chooseDefaults: ChooseDefaults,
 ): Promise<RenderInput> {
@@ -36,5 +37,6 @@ export async function readRenderInput(
     makeRouting: fleet.archive.makeRouting,
     testedObjects: await fleet.testedObjects?.(),
   };
-  return { ...input, defaults: await chooseDefaults(fleet, input) };
+  const withDefaults = { ...input, defaults: await chooseDefaults(fleet, input) };
+  return { ...withDefaults, lacksGuards: await whyNoGuards(fleet, withDefaults, client) };
 }

@@ -22,7 +22,10 @@ import { roleNamespaces } from '../render/namespace-roles.ts';
 import { otherOwnerError, otherOwnerOf, TAKE_OVER_FIX } from '../state/owner.ts';
 import { copyInCluster, copyInFiles } from './present-copy.ts';
 
-export type ClusterKnowledge = Pick<RenderInput, 'observed' | 'given' | 'presentCopy'>;
+export interface ClusterKnowledge extends Pick<RenderInput, 'observed' | 'given' | 'presentCopy'> {
+  /** Set if the cluster was read through kubectl. */
+  readonly client?: ClusterClient;
+}
 
 /**
  * Observes a cluster through kubectl. Such a command provides the facts, probes, and applies the objects in one run, so
@@ -55,6 +58,7 @@ export async function observeWithAccess(
   const { stored } = before && credentials.kind === 'joined' ? await observeInStore(fleet, name, before) : {};
   return {
     isTakenOver: owner !== undefined,
+    client,
     observed: { ...stored, ...observed },
     presentCopy: await copyInCluster(client, connection.record),
     given: {

@@ -38,6 +38,8 @@ export interface RenderInput {
   readonly now: number;
   readonly makeRouting: MakeRouting;
   readonly testedObjects?: readonly TestText[] | undefined;
+  /** Set if the server that the webhooks call is not known to understand guards (plan/guard-support.ts). */
+  readonly lacksGuards?: 'too-old' | 'not-reported' | undefined;
   /** Leaves the prefilter uncompiled, for a pass that only asks which facts the routing needs (`withoutFilters`). */
   readonly skipsFilters?: true;
 }

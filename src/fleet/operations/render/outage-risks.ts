@@ -40,7 +40,7 @@ export async function outageRisksIn(
   const denyBindings = denyBindingsIn(routing, view, copies.policies);
   const outageWarnings = [
     ...(waitsForProbe(fleet, name, cluster) ? [waitsForProbeWarning(connectionOf(name, cluster))] : []),
-    ...timeoutWarnings(routing),
+    ...timeoutWarnings(routing, view),
     ...patchWarnings(routing, view, copies, connectionOf(name, cluster), await fleet.testedObjects?.()),
   ];
 

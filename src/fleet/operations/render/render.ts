@@ -36,6 +36,7 @@ import type { RenderInput } from './input.ts';
 import { copyStageOf, copyWarnings, heldAddress, reserveOf } from './local-copy.ts';
 import { isReportedBySender, unseenNamespaces, withApplicableRoles } from './namespace-roles.ts';
 import { type ClusterRoutings, coveredPrevious, routingsOf, withoutFilters } from './routings.ts';
+import { separateCallsWarning } from './separate-calls.ts';
 import { type Stage, stageOf } from './stages.ts';
 import type { WantedFacts, WantedState } from './wanted.ts';
 
@@ -99,7 +100,12 @@ export function renderCluster(input: RenderInput): WantedState {
     nativeCopies: nativeCopiesAt(now, name, document, published.views.wanted),
     lacksSecrets: lacksSecretParams(input, made.routing),
   };
-  return { ...wanted, diagnostics: [...renderingWarnings(input, wanted, made), ...copyWarnings(input, copy, reserve)] };
+  const diagnostics = [
+    ...renderingWarnings(input, wanted, made),
+    ...copyWarnings(input, copy, reserve),
+    ...separateCallsWarning(input, connection, version),
+  ];
+  return { ...wanted, diagnostics };
 }
 
 /** The choices from which a cluster's document and objects are built. */

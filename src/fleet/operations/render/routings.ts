@@ -128,6 +128,7 @@ function routingCovering(
     narrowsFacts: usesSnapshots(input, connection),
     ...addressLimitsOf(input),
     ...(skipsFilters && { skipsFilters }),
+    ...(input.lacksGuards && { lacksGuards: true }),
   };
   return makeRouting(wanted, extraViews, request, recipe);
 }

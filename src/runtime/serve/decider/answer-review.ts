@@ -12,7 +12,7 @@
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { DecisionRecord, Facts, Needs, Outcome, Phase, Undecided } from '#engine/policy';
 import type { Work } from '#engine/values';
-import { decisionsOfCall, type Pair } from '#engine/webhook';
+import { decisionsOfCall, isSpared, type Pair } from '#engine/webhook';
 import type { Engine } from '#runtime/admission';
 import {
   type DenialContext,
@@ -64,6 +64,8 @@ export interface AnswerInput {
   readonly listsMatches?: boolean;
   /** Whether the API server admits the request when the call fails. */
   readonly failsOpen?: boolean;
+  /** Whether a webhook that fails closed follows the call, for the mutations with `failurePolicy: Fail`. */
+  readonly isGuarded?: boolean | undefined;
   /** Set if two webhooks, a closed and an open one, can get this request. Each then logs only its own decisions. */
   readonly pair?: Pair | undefined;
   /** Hashes the engine's policies. `pair` is ignored unless it was made for policies with this hash. */
@@ -93,8 +95,9 @@ export async function answerReview(input: AnswerInput): Promise<ReviewAnswer> {
     return review.code === 413 ? denyAsExcessive(headOf(text), review) : errorAnswer(review);
 
   const { request } = review;
-  const question = { engine, phase, work, source, images, onNeeds, request, access: carriedAccess?.(request) };
   const requester = { username: request.userInfo.username };
+  const guard = input.isGuarded && !isSpared(requester.username, request.namespace) ? { undecided: [] } : undefined;
+  const question = { engine, phase, work, source, images, onNeeds, request, guard, access: carriedAccess?.(request) };
   if (!bySnapshot) {
     const decided = await decide(question);
     const isRepair = input.routings && !input.failsOpen && restoresPermissions(request, 'live', input.routings);

@@ -36,6 +36,7 @@ import type { RoutingScopes } from './repair.ts';
 import { decideBySnapshot } from './snapshot-decision.ts';
 import { probeSource } from './snapshot-source.ts';
 import { withTimedSources } from './timed-sources.ts';
+import { decideInTrial } from './trial.ts';
 
 /** One review of a cluster, and what the cluster runs. */
 export interface ReviewTask extends EngineChoice {
@@ -53,6 +54,10 @@ export interface ReviewTask extends EngineChoice {
   readonly listsMatches?: boolean;
   /** Whether the URL of the entry says that it fails open. */
   readonly failsOpen?: boolean;
+  /** Whether the URL says that a guard follows the call (engine/policy/mutating/guard.ts). */
+  readonly isGuarded?: true;
+  /** Whether the URL is that of a trial (`trial.ts`). */
+  readonly isTrial?: true;
   /** What the URL says of the other webhook of the entry. */
   readonly pair?: Pair;
   /** Set for a call of the probe entry: no policy decides. */
@@ -248,7 +253,7 @@ async function decideTask<Answer extends AnswerDetails>(
 ): Promise<Answer | ReviewAnswer> {
   const { cluster, phase, text, digest, facts, budgetMs, listsMatches = false, failsOpen = false, probe } = task;
   const deadline = now() + budgetMs;
-  const imageDeadline = now() + budgetMs * FETCH_SHARE;
+  const fetchDeadline = now() + budgetMs * FETCH_SHARE;
 
   // Get the bundle and the snapshots from the cache, decoded.
   const bundle = bundles.peek(digest) ?? (await restoreBundle(bundles, digest));
@@ -259,7 +264,9 @@ async function decideTask<Answer extends AnswerDetails>(
   if (text.length > LARGE_REVIEW_LENGTH) cache.onGrowth(REVIEW_EXPANSION * text.length);
 
   // Choose where facts come from: the API of the cluster if the decider can ask it, and otherwise the snapshots.
-  const liveSource = facts?.live && live?.(cluster, facts.live, deadline, { onWait });
+  // A mutating call that fails open must still have time for the patches that need no facts.
+  const liveDeadline = failsOpen && phase === 'mutate' ? fetchDeadline : deadline;
+  const liveSource = facts?.live && live?.(cluster, facts.live, liveDeadline, { onWait });
   const storedFacts = facts && !liveSource ? { reference: facts, snapshot, kept, now: now() } : undefined;
 
   // A probe tries the registries and the facts, and no policy decides.
@@ -268,7 +275,7 @@ async function decideTask<Answer extends AnswerDetails>(
     if (budgetMs >= PREPARE_MS) bundle.prepare(task, now());
 
     const registries =
-      bundle.attestors && text.includes(PROBE_REGISTRIES) ? await images.probe(bundle.attestors, imageDeadline) : [];
+      bundle.attestors && text.includes(PROBE_REGISTRIES) ? await images.probe(bundle.attestors, fetchDeadline) : [];
     const stored = storedFacts && probeSource(storedFacts);
     const [namespace] = snapshot?.created?.keys() ?? [];
     const report = await answerProbe(
@@ -283,6 +290,8 @@ async function decideTask<Answer extends AnswerDetails>(
   // Put the question together. Its work ends at the limit of steps, or at the deadline.
   const engine = bundle.engineFor(task, now());
   const work = new Work(task.maxSteps ?? MAX_STEPS, () => now() > deadline);
+  const webhook = { isStrict: engine.isStrict, failsOpen };
+  const decideByStored = task.isTrial ? decideInTrial : decideBySnapshot;
   const question: AnswerInput = {
     engine,
     denialContext: engine.denialContext,
@@ -292,13 +301,12 @@ async function decideTask<Answer extends AnswerDetails>(
     work,
     listsMatches,
     failsOpen,
+    isGuarded: task.isGuarded,
     pair: task.pair,
     fingerprint: engine.fingerprint,
-    images: bundle.attestors && images.source(imageDeadline, task.images),
+    images: bundle.attestors && images.source(fetchDeadline, task.images),
     carriedAccess: engine.carriedAccess,
-    bySnapshot:
-      storedFacts &&
-      ((decoded) => decideBySnapshot(decoded, storedFacts, { isStrict: engine.isStrict, failsOpen }, task.routings)),
+    bySnapshot: storedFacts && ((decoded) => decideByStored(decoded, storedFacts, webhook, task.routings)),
     ...(liveSource && { source: liveSource, routings: task.routings }),
   };
 

@@ -54,6 +54,7 @@ export interface CallingWebhook {
  * Decides a review from a snapshot. What an old source may do depends on the webhook:
  *
  * - If it fails open, an error would admit the request. So an old source still decides by its last state.
+ * - If a guard follows it, only the mutations with `failurePolicy: Ignore` get the last state.
  * - If it fails closed, an old source admits nothing. One whose list fails still denies, so that a violator learns why.
  *
  * No last state is used from the reserve, or for a request that restores the sender's rights (see `repair.ts`).
@@ -81,6 +82,13 @@ export async function decideBySnapshot(
   let result = await decideWithUnknownRights({ ...question, source, onNeeds }, reads, isStrict);
   if (!reads.isRead || isDeniedBeforeFacts) return { result };
 
+  // A patch by the last state would satisfy the guard, so leave the strict bindings that need an old source to that.
+  if (reads.old && question.guard) {
+    const undecided = await undecidedWithoutOldSources(question, stored, isStrict);
+    if (undecided.length > 0)
+      result = await decideWithUnknownRights({ ...question, source, guard: { undecided } }, reads, isStrict);
+  }
+
   // A denial that also holds without any facts does not depend on the snapshot either.
   const isDenied = isDenial(result);
   if (isDenied && (await deniesWithoutFacts(question))) return { result };
@@ -107,9 +115,20 @@ export async function decideBySnapshot(
   const snapshotUse = { lag: reads.lag, awaited };
 
   // If the namespace is missing, a strict binding denies. Anybody who may create a namespace can get ahead of the
-  // snapshot, so that must not count as an outage.
-  const strict = !isDenied && isUndecided(result) ? result.skipped?.find(isStrict) : undefined;
+  // snapshot, so that must not count as an outage. A guard denies by itself, if the request needs that binding.
+  const strict = !isDenied && !question.guard && isUndecided(result) ? result.skipped?.find(isStrict) : undefined;
   return { result: strict ? { ...result, ...namespaceDenial(question, strict) } : result, snapshot, snapshotUse };
+}
+
+/** Lists the strict bindings that the current sources cannot decide. */
+async function undecidedWithoutOldSources(
+  question: EvaluationInput,
+  stored: StoredFacts,
+  isStrict: CallingWebhook['isStrict'],
+): Promise<readonly Skipped[]> {
+  // Without the guard, the pass goes on after the first such binding, and so finds all of them.
+  const result = await decide({ ...question, guard: undefined, source: snapshotSource(stored, () => false) });
+  return isUndecided(result) ? (result.skipped ?? []).filter(isStrict) : [];
 }
 
 /** Says up to when the snapshot has every change, and how soon its sender delivers the next one. */

@@ -57,7 +57,7 @@ export function taskOf(
   now: number,
   trusted?: readonly string[],
 ): Omit<ReviewTask, 'text' | 'budgetMs'> {
-  const { cluster, phase, entry, failsOpen, pair } = review;
+  const { cluster, phase, entry, failsOpen, isGuarded, isTrial, pair } = review;
   const { digest, labels } = served;
   const { facts } = state;
   const document = clusterOf(state);
@@ -70,6 +70,8 @@ export function taskOf(
     entry,
     failsOpen,
     digest,
+    ...(isGuarded && { isGuarded }),
+    ...(isTrial && { isTrial }),
     ...(pair && { pair }),
     ...(version && { version }),
     ...(labels && { labels }),

@@ -499,7 +499,7 @@ describe('a reader', () => {
     ['none', async () => undefined, 'missing', 'no audit yet'],
     ['another key', async () => audit(await signedBy(await createSigningKey())), 'unusable', 'no signature'],
     ['no gzip', () => putDocument(world.store, auditKey('prod'), toBytes('{}')), 'unusable', 'is not gzip'],
-    ['a newer format', () => store({ audit: 12 }), 'unusable', 'newer than 11'],
+    ['a newer format', () => store({ audit: 13 }), 'unusable', 'newer than 12'],
     ['a finding without fields', () => changed({ findings: [{}] }), 'unusable', 'a list of findings'],
     [
       'an unknown result',

@@ -12,7 +12,7 @@ const DOWN = new Error('connection refused');
 it.each([
   { function: 'has format 10', answer: { documents: 10 }, outcome: 'deploy first' },
   { function: 'has format 11', answer: { documents: 11 }, outcome: 'published' },
-  { function: 'is newer than the command', answer: { documents: 12 }, outcome: 'published' },
+  { function: 'is newer than the command', answer: { documents: 13 }, outcome: 'published' },
   { function: 'does not answer', answer: DOWN, outcome: 'published' },
 ])('a sync with a function that $function: $outcome', async ({ answer, outcome }) => {
   const world = await createWorld({ prod: {} });

@@ -10,7 +10,7 @@ import { createSigningKey, readSigningKey, signedStore } from '#runtime/bundle';
 import { readReserveFile } from '#runtime/settings/reserve-file.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
 import { sendProbe } from '#sender';
-import { NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
+import { mutation, NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet } from '../exported-fleet.ts';
 
 const MAPS = [policy('maps')];
@@ -61,6 +61,22 @@ async function step() {
   expect([failure, await fleet.verdicts()]).toEqual([undefined, ENFORCED]);
   return [address(), hasCopy(), waiting !== undefined];
 }
+
+it('mutations share a call once the copy has reported that it can answer one, whatever the function says', async () => {
+  const mixed = ['Fail', 'Ignore'].map((failurePolicy) =>
+    mutation(failurePolicy.toLowerCase(), "'x'", { spec: { failurePolicy, reinvocationPolicy: 'IfNeeded' } }),
+  );
+  const syncAndLook = async () => {
+    const { clusters, failure } = await sync([...MAPS, ...mixed]);
+    const isShared = JSON.stringify([...prod.objects.values()]).includes('.guarded');
+    return { failure, isShared, warns: clusters[0].diagnostics.some(({ code }) => code === 'separate-calls') };
+  };
+  expect(await syncAndLook()).toEqual({ isShared: false, warns: true });
+
+  await startCopy();
+  for (let stage = 0; stage < 3; stage++) await syncAndLook();
+  expect([address(), await syncAndLook()]).toEqual([COPY, { isShared: true, warns: false }]);
+});
 
 describe('a change', () => {
   const beginWithFunction = async () => {

@@ -109,7 +109,7 @@ it('follows a rotation and a new signing key without a restart', async () => {
   await pod.mount('keys/previous-key.pem', pod.pem);
   await pod.mount('keys/signing-key.pem', next);
   await pod.run();
-  await soon(pod.status).toMatchObject({ key: firstKey, format: 11, failures: {} });
+  await soon(pod.status).toMatchObject({ key: firstKey, format: 12, failures: {} });
   await soon(pod.isReady).toBe(true);
 
   await pod.connect([pod.pem, next], pod.nextSigner);

@@ -77,7 +77,7 @@ it.each([
   },
   { name: 'there are attestors', hasAttestors: true, says: { attestors: true } },
 ])('a probe is admitted with its report, if $name', async ({ name: _, says, ...task }) => {
-  expect(await reportOf(task)).toEqual({ ...REPORT, format: 11, ...says });
+  expect(await reportOf(task)).toEqual({ ...REPORT, format: 12, ...says });
 });
 
 it('a probe tries each fact of the scope, in a namespace that the cluster has unless the policy names one', async () => {

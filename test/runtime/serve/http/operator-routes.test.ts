@@ -28,7 +28,7 @@ it.each([
   { name: 'does not know', address: undefined, says: { sourceAddress: false } },
 ])("a function that $name its callers' addresses tells commands $says", async ({ address, says }) => {
   const { get } = await testApp({ platform: { sourceAddress: () => address, limits: { maxFactsBytes: 7 } } });
-  const formats = { documents: 11, kubernetes: expect.any(String), maxFactsBytes: 7 };
+  const formats = { documents: 12, kubernetes: expect.any(String), maxFactsBytes: 7 };
   expect(await (await get('/formats')).json()).toEqual({ ...formats, ...says });
 });
 

@@ -1,0 +1,139 @@
+/** The call that a guard follows applies all patches that it can, and leaves an undecided `Fail` mutation to the guard. */
+import { describe, expect, it } from 'vitest';
+import { encodeBundle, publish } from '#runtime/bundle';
+import { createDecider } from '#runtime/serve';
+import { memoryStore } from '#runtime/store/memory.ts';
+import {
+  compile,
+  exception,
+  mutation,
+  namespace,
+  object,
+  requestOf,
+  withParam,
+} from '../../../support/fixtures/manifests.ts';
+import { MUTATE, putCluster, putFacts, review, TOKEN, testApp } from '../../../support/fixtures/served.ts';
+
+const NOW = '2026-01-01T00:00:00Z';
+const OLD = '2025-12-31T00:00:00Z';
+const ROUTING = 'a'.repeat(24);
+const GUARDED = `routing-${ROUTING}.open.guarded`;
+
+const OF_NAMESPACE = 'namespaceObject.metadata.labels.team';
+const lacks = (name) => `!object.metadata.?annotations.${name}.hasValue()`;
+const when = (expression) => ({ matchConditions: [{ name: 'needed', expression }] });
+
+/** Sets the annotation `name`. */
+const marking = (name, failurePolicy, value = "'x'", { spec, ...more } = {}) =>
+  mutation(name, value, { ...more, spec: { failurePolicy, reinvocationPolicy: 'IfNeeded', ...spec } });
+const around = (...middle) => [marking('a', 'Ignore'), ...middle, marking('c', 'Fail'), marking('d', 'Ignore')];
+const strict = (spec, more) => marking('b', 'Fail', OF_NAMESPACE, { spec, ...more });
+
+/** Sends a ConfigMap. `factsTime` is the date of the snapshot, and without it there is none. */
+async function answerOf(
+  manifests,
+  { factsTime, caller = GUARDED, name = 'web', place = 'shop', namespaces = [place] },
+) {
+  const store = memoryStore();
+  const bundle = await encodeBundle({ compiled: compile(manifests) });
+  await publish(store, 'stable', bundle, NOW);
+  const routings = [{ routing: ROUTING, revision: 1, digest: bundle.digest }];
+  await putCluster(store, 'prod', [TOKEN], { routings, facts: { source: 'snapshot', maxAgeSeconds: 60 } });
+  if (factsTime)
+    await putFacts(store, 'prod', {
+      time: factsTime,
+      namespaces: namespaces.map((one) => namespace(one, { team: 'red' })),
+    });
+
+  const { post } = await testApp({ store, decider: createDecider({ now: () => Date.parse(NOW) }) });
+  const { kind, resource, ...request } = requestOf(object('ConfigMap', name, place));
+  const body = review({ ...request, kind, resource, requestKind: kind, requestResource: resource });
+  const { response } = await (await post(`${MUTATE}/${caller}`, body)).json();
+
+  const [operation] = JSON.parse(atob(response.patch ?? btoa('[]')));
+  return {
+    ...response,
+    patched: Object.keys(operation?.value ?? {})
+      .sort()
+      .join(''),
+  };
+}
+
+const EXCEPTED = exception('web', {
+  mutations: ['b'],
+  namespaces: ['shop'],
+  objects: [{ kind: 'ConfigMap', name: 'web' }],
+  expires: '2099-01-01',
+});
+const needsPatch = (expression) => ({ variables: [{ name: 'posternNeedsPatch', expression }] });
+const { spec: PARAM, binding } = withParam({ name: 'settings', namespace: 'shop' });
+const withClusterParam = (expression) =>
+  marking('b', 'Fail', "'x'", { spec: { ...PARAM, ...when(expression) }, binding });
+
+describe.each([
+  ['no facts', undefined],
+  ['stale facts', OLD],
+])('with %s', (_, factsTime) => {
+  it.each([
+    ['has no condition', [strict()], 'a'],
+    ['is needed', [strict(when(lacks('b')))], 'a'],
+    ['is needed through an earlier patch', [strict(when(`!(${lacks('a')})`))], 'a'],
+    ['is needed until a later patch', [strict(when(lacks('d')))], 'a'],
+    ['is needed by its variable', [strict(needsPatch(lacks('d')))], 'a'],
+    ['has a variable that needs the fact', [strict(needsPatch('namespaceObject != null'))], 'a'],
+    ['has a condition about a param of the cluster', [withClusterParam('params != null')], 'a'],
+    ['is not needed', [strict(when("object.metadata.name == 'other'"))], 'acd'],
+    ['is not needed after an earlier patch', [strict(when(lacks('a')))], 'acd'],
+    ['is not needed by its variable', [strict(needsPatch("object.metadata.name == 'other'"))], 'acd'],
+    [
+      'is not needed, whatever its param is',
+      [withClusterParam("params != null && object.metadata.name == 'other'")],
+      'acd',
+    ],
+    ['has an exception', [strict(), EXCEPTED], 'acd'],
+  ])('a `Fail` mutation that %s', async (_, middle, patched) => {
+    expect(await answerOf(around(...middle), { factsTime })).toMatchObject({ allowed: true, patched });
+  });
+});
+
+it.each([
+  ['current facts decide all', around(strict()), { factsTime: NOW }, 'abcd'],
+  ['an undecided `Ignore` mutation costs no other patch', around(marking('b', 'Ignore', OF_NAMESPACE)), {}, 'acd'],
+  [
+    'an `Ignore` mutation gets the last state',
+    around(marking('b', 'Ignore', OF_NAMESPACE)),
+    { factsTime: OLD },
+    'abcd',
+  ],
+  [
+    'it does so beside a `Fail` one that must not',
+    [marking('a', 'Fail', OF_NAMESPACE, { spec: when('false') }), marking('b', 'Ignore', OF_NAMESPACE)],
+    { factsTime: OLD },
+    'b',
+  ],
+  ["no guard follows in postern's namespace", around(strict()), { factsTime: OLD, place: 'postern' }, 'abcd'],
+  ['nor a call without the word', around(strict()), { caller: `routing-${ROUTING}.open` }, 'acd'],
+  [
+    'the guard runs only the policies with `Fail`',
+    around(strict()),
+    { factsTime: NOW, caller: `routing-${ROUTING}.fail` },
+    'bc',
+  ],
+])('%s', async (_, manifests, given, patched) => {
+  expect(await answerOf(manifests, given)).toMatchObject({ allowed: true, patched });
+});
+
+describe('in a trial, for a namespace that is in no file', () => {
+  const TRIAL = { caller: 'postern-dev', factsTime: NOW, namespaces: [] };
+  const FIX = 'save the output of `kubectl get namespace shop -o yaml` as a file';
+
+  it('an `Ignore` mutation costs no other patch, and the warning names the file', async () => {
+    const answer = await answerOf(around(marking('b', 'Ignore', OF_NAMESPACE)), TRIAL);
+    expect(answer).toMatchObject({ allowed: true, patched: 'acd', warnings: [expect.stringContaining(FIX)] });
+  });
+
+  it('a `Fail` mutation denies', async () => {
+    const answer = await answerOf(around(strict()), TRIAL);
+    expect(answer).toMatchObject({ allowed: false, status: { message: expect.stringContaining(FIX) } });
+  });
+});
