@@ -1,4 +1,4 @@
-/** A project that uses nothing new is upgraded, and goes back by the steps of docs/operate/upgrade.md. */
+/** A project that asks for nothing new is upgraded, and goes back by the steps of docs/operate/upgrade.md. */
 
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -24,9 +24,16 @@ const forGroups = (apiGroups, apiVersions, resources) => ({
   spec: { matchConstraints: { resourceRules: [{ apiGroups, apiVersions, operations: ['CREATE'], resources }] } },
 });
 
+function marking(failurePolicy) {
+  const name = failurePolicy.toLowerCase();
+  const matchConditions = [{ name: 'needed', expression: `!object.metadata.?annotations.?${name}.hasValue()` }];
+  const value = failurePolicy === 'Ignore' ? 'namespaceObject.metadata.name' : "'x'";
+  return mutation(name, value, { spec: { failurePolicy, reinvocationPolicy: 'IfNeeded', matchConditions } });
+}
+
 /**
  * With these, a newer release writes new forms without being asked: a narrowed snapshot, one with a base, and
- * webhooks that carry access checks or name conversions.
+ * webhooks that carry access checks, name conversions, or have a guard.
  */
 const POLICIES = [
   policy('facts', `${isNot('facts')} || 'trusted' in namespaceObject.metadata.labels`),
@@ -34,16 +41,16 @@ const POLICIES = [
   policy('events', isNot('event'), forGroups([''], ['v1'], ['events'])),
   policy('newer-events', isNot('newer-event'), forGroups(['events.k8s.io'], ['v1'], ['events'])),
   policy('large', 'size(params.data.filler) > 0', withParam({ name: 'large', namespace: 'default' })),
-  mutation('mark'),
+  ...['Fail', 'Ignore'].map(marking),
 ];
 
 const NAMES = ['good', 'facts', 'rights'];
-const VERDICTS = ['mutated', 'denied', 'denied'];
+const VERDICTS = ['admitted with fail,ignore', 'denied', 'denied'];
 
 async function verdict(api, name) {
   const path = 'api/v1/namespaces/default/configmaps?dryRun=All';
   const { status, text } = await api.send('POST', path, object('ConfigMap', name, 'default'));
-  if (status === 201) return JSON.parse(text).metadata.annotations?.mark ? 'mutated' : 'admitted';
+  if (status === 201) return `admitted with ${Object.keys(JSON.parse(text).metadata.annotations ?? {})}`;
   return text.includes(`ValidatingAdmissionPolicy '${name}'`) ? 'denied' : text;
 }
 
@@ -115,6 +122,7 @@ it(`from this tree to ${LAST_RELEASE.version}`, async ({ skip }) => {
   };
   const expectVerdicts = (step) =>
     soon(async () => expect(await Promise.all(NAMES.map((name) => verdict(api, name))), step).toEqual(VERDICTS));
+  const hasGuard = async () => (await prod.kubectl(['get', 'mutatingwebhookconfigurations', '-o', 'json'])).includes('guarded');
   const expectEnforcing = (command) =>
     soon(async () => expect(await withoutCluster(`${command} status`)).toContain('enforcing'));
 
@@ -125,16 +133,18 @@ it(`from this tree to ${LAST_RELEASE.version}`, async ({ skip }) => {
   await deployFunction();
   await deliver(newer, ['sync']);
   await expectVerdicts('the upgrade');
+  expect(await hasGuard()).toBe(true);
   await soon(() => run('ls store/facts/prod/base-*'));
 
   await deliver(newer, STEPS[0], older);
   await expectEnforcing(newer);
 
   await run(`${git} revert --no-edit HEAD`);
-  await deployFunction();
-  await expectVerdicts('step 2');
-
   await deliver(older, STEPS[1]);
+  await expectVerdicts('the older webhooks');
+  expect(await hasGuard()).toBe(false);
+
+  await deployFunction();
   await expectEnforcing(older);
 
   await withoutCluster(withCommand(older, [...STEPS.slice(2).flat(), 'verify']));
