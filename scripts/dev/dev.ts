@@ -4,7 +4,9 @@ import { createServer } from 'node:net';
 import { join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { readArguments } from '#apps/cli/arguments.ts';
+import { CLUSTER_FLAG, viewRequest } from '#apps/cli/cluster-flag.ts';
 import { exitCodeOf } from '#apps/cli/exit-code.ts';
+import { PROJECT_FLAG } from '#apps/cli/project-flag.ts';
 import { curlLines, onLoopback } from '#apps/cli/serve/curl-lines.ts';
 import type { ListenAddress } from '#apps/cli/serve/listeners.ts';
 import { LIVE_REFRESH_SECONDS, publishLive } from '#apps/cli/serve/live-policies.ts';
@@ -25,6 +27,8 @@ import { startWorker } from './worker.ts';
 
 const FLAGS = {
   lambda: { help: 'run the Lambda handler with its S3 client, in place of the Worker' },
+  cluster: CLUSTER_FLAG,
+  project: PROJECT_FLAG,
   port: { value: 'number', help: 'the port; default 8787, or that of --url' },
   webhooks: { value: 'file', help: 'serve HTTPS, and write webhook configurations for kubectl to this file' },
   url: { value: 'url', help: 'where the API server reaches this machine; default https://127.0.0.1:8787' },
@@ -46,6 +50,7 @@ async function dev(root: string, io: Io): Promise<ExitCode> {
   const paths = args.paths.length > 0 ? args.paths : [relative('.', join(root, 'examples/policies')) || '.'];
   const testCluster = await readTestCluster(args);
   const { isForCluster } = testCluster;
+  const view = args.given('cluster') ? await viewRequest(args, io) : undefined;
   const address = addressFor(testCluster.url ?? DEFAULT_URL, args);
 
   const command = ['npm', 'run', 'dev', '--', ...process.argv.slice(2).filter((word) => !args.paths.includes(word))];
@@ -70,7 +75,7 @@ async function dev(root: string, io: Io): Promise<ExitCode> {
   try {
     const token = isForCluster ? newToken() : LOCAL_TOKEN;
     const store = signedStore(running.store, { trusted: [signer.publicKey], signer });
-    const live = await publishLive({ cluster: CLUSTER, token, paths, store, isForCluster }, io);
+    const live = await publishLive({ cluster: CLUSTER, token, paths, store, isForCluster, view }, io);
 
     const tls = isForCluster ? await selfSigned([testCluster.host], io.now()) : undefined;
     front = tls && (await startHttpsFront(running.url, address, tls));

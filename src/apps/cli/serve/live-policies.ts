@@ -6,8 +6,9 @@ import { readPolicies } from '#authoring/check/read-policies.ts';
 import { stampOfFiles, watchFiles } from '#authoring/files';
 import { ERROR_TRAPS, findTraps } from '#authoring/lint';
 import { type Io, printDiagnostics } from '#authoring/output';
+import { clusterView, type ViewRequest } from '#authoring/simulate';
 import { factsDocument } from '#authoring/simulate/facts-document.ts';
-import { type CompiledPolicies, hasGroups } from '#engine/policy';
+import { type CompiledPolicies, clusterSelectorOf, hasGroups } from '#engine/policy';
 import { changeCluster, iso, tokenDigest } from '#fleet/operations';
 import { type BundleStore, encodeBundle, factsKey, publish } from '#runtime/bundle';
 import { scopeOf } from '#runtime/facts';
@@ -26,6 +27,8 @@ export interface LiveOptions {
   readonly token: string;
   /** A real API server calls, so no namespace may be assumed. */
   readonly isForCluster: boolean;
+  /** Chooses the bindings, params and exceptions of one cluster of a fleet. */
+  readonly view?: ViewRequest | undefined;
 }
 
 export interface LivePolicies {
@@ -58,8 +61,13 @@ export async function publishLive(options: LiveOptions, io: Io): Promise<LivePol
   };
 }
 
-async function publishFiles({ paths, store, cluster, isForCluster }: LiveOptions, io: Io): Promise<CompiledPolicies> {
-  const { compiled, objects = [], documents = [], source } = await readPolicies(paths, { exclude: [] }, io);
+async function publishFiles(options: LiveOptions, io: Io): Promise<CompiledPolicies> {
+  const { paths, store, cluster, isForCluster, view } = options;
+  const read = await readPolicies(paths, { exclude: [] }, io);
+  const { documents = [], source } = read;
+  const compiled = view ? forOneCluster(read.compiled, { ...view, now: io.now() }) : read.compiled;
+  // The params of the chosen cluster are in the bundle, and those of other clusters must not count as facts.
+  const objects = (read.objects ?? []).filter((object) => !view || clusterSelectorOf(object) === undefined);
   // The function has no files, so it cannot point at the cause when a request fails.
   printDiagnostics(findTraps(documents, ERROR_TRAPS), io);
 
@@ -81,4 +89,11 @@ async function publishFiles({ paths, store, cluster, isForCluster }: LiveOptions
     io.err('a policy asks `authorizer`: add the roles and role bindings that should answer to the files\n');
   if (hasGroups(compiled)) io.err('bindings and params for groups of clusters apply as to a cluster without labels\n');
   return compiled;
+}
+
+/** Keeps only the bindings, params and exceptions of one cluster, and lets them apply to any. Throws `InputError`. */
+function forOneCluster(compiled: CompiledPolicies, request: ViewRequest): CompiledPolicies {
+  const { activeExceptions = [], ...view } = clusterView(compiled, request);
+  const exceptions = activeExceptions.map(({ clusters: _, clusterSelector: __, ...exception }) => exception);
+  return exceptions.length > 0 ? { ...view, exceptions } : view;
 }
