@@ -101,7 +101,7 @@ it.each([
   [false, 'an outage refuses violators of maps; skips exact, mark, facts; admits the rest'],
   [
     true,
-    'an outage refuses violators of exact, maps; can refuse compliant requests too for mark, facts; admits the rest',
+    'an outage refuses violators of maps; refuses objects that need the patch of exact; can refuse compliant requests too for mark, facts; admits the rest',
   ],
 ])('with failClosed %s, the plan and status say what an outage does', async (failClosed, summary) => {
   world.project.clusters.prod = { failClosed };

@@ -1,6 +1,7 @@
 /** `postern compile`: makes a bundle of policies, bindings, params and custom resource definitions. */
 
 import { compileSources, readManifests, writeWhole } from '#authoring/files';
+import { withTestedMutations } from '#authoring/lint';
 import { type ExitCode, type Io, plain, printDiagnostics } from '#authoring/output';
 import { namesWithoutNamespaces } from '#compiler/compile/exceptions/missing-namespaces.ts';
 import type { Manifest } from '#compiler/manifest';
@@ -52,11 +53,17 @@ export const compileVerb: Verb = defineVerb({
     ['postern compile --kubernetes 1.33 policies/', 'which policies need postern on such a cluster?'],
   ],
   async run(args, io): Promise<ExitCode> {
-    const paths = await policyPaths(args);
-    if (args.given('publish')) await requireSubmodules(paths, args.texts('exclude'), io);
-    const sources = await readManifests(paths, io, args.texts('exclude'));
+    const [paths, exclude] = [await policyPaths(args), args.texts('exclude')];
+    if (args.given('publish')) await requireSubmodules(paths, exclude, io);
+    const sources = await readManifests(paths, io, exclude);
     io.progress(`compiling ${plural(sources.length, 'file')}`);
-    const { compiled, diagnostics: found, documents, source } = await compileSources(sources, args.text('kubernetes'));
+    const {
+      compiled,
+      diagnostics: found,
+      documents,
+      objects,
+      source,
+    } = await compileSources(sources, args.text('kubernetes'));
     const secrets = documents.filter((one) => isSecret(one) && compiled?.params.includes(one.object));
     const diagnostics = [...found, ...secrets.map(secretWarning)];
     const json = args.text('output') === 'json';
@@ -65,7 +72,8 @@ export const compileVerb: Verb = defineVerb({
       if (json) io.out(report({ ok: false, diagnostics: diagnostics.map(plain) }));
       return 1;
     }
-    const bundle = await encodeBundle({ compiled, source });
+    const tested = await withTestedMutations(compiled, { paths, exclude, objects }, io);
+    const bundle = await encodeBundle({ compiled: tested, source });
     const out = args.text('out');
     if (out === '-') io.out(bundle.bytes);
     else if (out !== undefined) await writeWhole(out, bundle.bytes);

@@ -1,6 +1,6 @@
 /** Loads the policies that judge the objects, if they come from files and not from a published bundle. */
 import { compileSources, partMatcher, readManifests } from '#authoring/files';
-import { deadRules, fleetSlips } from '#authoring/lint';
+import { deadRules, fleetSlips, withTestedMutations } from '#authoring/lint';
 import { type Io, printDiagnostics, printWithoutEffect } from '#authoring/output';
 import { type ViewRequest, warnOfDrops } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
@@ -40,5 +40,6 @@ export async function readPolicies(
     ...ofContext,
     ...warnOfDrops(compiled, documents),
   ]);
-  return { compiled, objects, documents, source };
+  const tested = await withTestedMutations(compiled, { paths, exclude: patterns, objects }, io);
+  return { compiled: tested, objects, documents, source };
 }

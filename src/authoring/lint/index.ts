@@ -4,6 +4,8 @@ export { ERROR_TRAPS, findErrorHints } from './error-hints.ts';
 export { fleetSlips } from './fleet-slips.ts';
 export { correct, dropRefusedFixes, type Linted, lintAll } from './lint-sources.ts';
 export { type RepairedObject, repairedObject } from './patch-evidence.ts';
+export { sayingWhenNeeded } from './settling-mutations.ts';
+export { withTestedMutations } from './tested-mutations.ts';
 export { findTraps, switchedOffPolicies } from './traps/index.ts';
 export { unnamedVersions } from './traps/other-versions.ts';
 export { switchedOff } from './traps/switched-off.ts';

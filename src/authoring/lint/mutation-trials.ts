@@ -4,15 +4,15 @@
  */
 import { simulate } from '#authoring/simulate';
 import { usualImages } from '#authoring/simulate/samples';
-import { NEEDS_PATCH } from '#engine/policy';
 import { footprintOf } from '#compiler/webhook';
 import type { AdmissionRequest } from '#engine/kubernetes';
-import type { CompiledMutatingPolicy, CompiledPolicies, Outcome } from '#engine/policy';
-import { editAt, type JsonObject, objectsAt, orNew } from '#engine/values';
+import type { CompiledMutatingPolicy, CompiledPolicies, PatchResult } from '#engine/policy';
+import { editAt, type JsonObject, memoFor, objectsAt, orNew } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
-import { TEAM_NAMESPACE } from './own-requests.ts';
+import { patchTrialOf, worstOf } from './patch-trial.ts';
 import { podsPatchedBy, simpleObjects } from './simple-objects.ts';
-import { buildCreation, inEveryNamespace, runnerOf } from './trial-runs.ts';
+import { trialCluster, trialNamespacesFor } from './trial-namespaces.ts';
+import { ANY_REGISTRY, buildCreation, inEveryNamespace, runnerOf } from './trial-runs.ts';
 
 type Mutation = CompiledMutatingPolicy;
 
@@ -25,16 +25,15 @@ type Mutation = CompiledMutatingPolicy;
 export type OrderResult = 'same' | 'same-after-call' | 'differs' | 'unknown';
 
 export interface MutationTrials {
-  /** Whether the policy changes some object that it has just patched. */
-  patchesTwice(policy: Mutation): boolean;
-  /** Whether the policy says that an object with its patch needs no more, so that the prefilter makes no call. */
-  isDoneAfterPatch(policy: Mutation): boolean;
-  /** Tries copies of two policies in both orders. */
-  compareOrders(first: Mutation, second: Mutation): OrderResult;
+  /** What the policy does with the objects that it patches. `undefined` if it patches none. */
+  resultOf(policy: Mutation): PatchResult | undefined;
+  /** Tries a copy of `second` before and after one of `first`. Without `hasCopy`, `first` runs only in the function. */
+  compareOrders(first: Mutation, second: Mutation, hasCopy: boolean): OrderResult;
 }
 
-/** `view` has the cluster's params and exceptions. */
-export function createMutationTrials(view: CompiledPolicies): MutationTrials {
+/** `ofCluster` has the cluster's params. Its exceptions are left out, or one could hide a patch from the trial. */
+export function createMutationTrials(ofCluster: CompiledPolicies): MutationTrials {
+  const view: CompiledPolicies = { ...ofCluster, exceptions: [], activeExceptions: [] };
   const kinds = { ...simulate(view, []).kinds, onUnknownField: () => {} };
   const only = (policies: readonly Mutation[]): CompiledPolicies => ({
     ...view,
@@ -42,65 +41,56 @@ export function createMutationTrials(view: CompiledPolicies): MutationTrials {
     mutating: policies.map(inEveryNamespace),
   });
 
+  const cluster = trialCluster(view);
   const runners = new Map<string, ReturnType<typeof runnerOf>>();
-  /** Runs policies as one call of the function does. `undefined` if they need a fact of the cluster. */
-  const run = (policies: readonly Mutation[], request: AdmissionRequest): Outcome | undefined => {
+  const results = memoFor<AdmissionRequest>();
+  /** Returns the request after one call of the function: itself if nothing is patched, and without an object if it is denied. */
+  const call = (request: AdmissionRequest, policies: readonly Mutation[]): AdmissionRequest => {
     const names = policies.map(({ name }) => name).join();
-    return orNew(runners, names, () => runnerOf(only(policies), 'mutate'))(request);
+    return results(request, names, () => {
+      const run = orNew(runners, names, () => runnerOf(only(policies), 'mutate', ANY_REGISTRY));
+      const outcome = request.object ? run(request, cluster) : undefined;
+      if (!outcome?.object) return { ...request, object: null };
+      return outcome.patch.length > 0 ? { ...request, object: kinds.intake.prepare(outcome.object) } : request;
+    });
   };
-  const changes = (policy: Mutation, request: AdmissionRequest): boolean =>
-    Boolean(run([policy], request)?.patch.length);
+  const changes = (policy: Mutation, request: AdmissionRequest): boolean => {
+    const result = call(request, [policy]);
+    return result !== request && result.object !== null;
+  };
+  /** Returns the request after one call for each list of policies. */
+  const after = (request: AdmissionRequest, ...calls: readonly (readonly Mutation[])[]): AdmissionRequest =>
+    calls.reduce((patched, policies) => call(patched, policies), request);
 
-  /** Returns the request after one call for each list of policies. A denied request has no object. */
-  const after = (request: AdmissionRequest, ...calls: readonly (readonly Mutation[])[]): AdmissionRequest => {
-    let { object } = request;
-    for (const policies of calls) {
-      const patched = object && run(policies, { ...request, object })?.object;
-      object = patched ? kinds.intake.prepare(patched) : null;
-    }
-    return { ...request, object: object ?? null };
-  };
-
-  const toRequest = (manifest: JsonObject): readonly AdmissionRequest[] => {
-    const request = buildCreation({ object: manifest, namespace: TEAM_NAMESPACE }, kinds);
-    return request ? [request] : [];
-  };
+  const toRequests = (manifest: JsonObject, policies: readonly Mutation[]): readonly AdmissionRequest[] =>
+    trialNamespacesFor(policies).flatMap((namespace) => buildCreation({ object: manifest, namespace }, kinds) ?? []);
+  const patchedPods = new Map<string, readonly JsonObject[]>();
+  const findPatchedPods = (policy: Mutation): readonly JsonObject[] =>
+    podsPatchedBy(policy, (manifest) => toRequests(manifest, [policy]).some((request) => changes(policy, request)));
   const samplesFor = (policies: readonly Mutation[]): readonly AdmissionRequest[] => {
     const written = policies.flatMap((policy) => footprintOf(policy).writes);
-    const special = policies.flatMap((policy) =>
-      podsPatchedBy(policy, (manifest) => toRequest(manifest).some((request) => changes(policy, request))),
-    );
+    const special = policies.flatMap((policy) => orNew(patchedPods, policy.name, () => findPatchedPods(policy)));
     // One policy may be for Pods with an annotation, and the other for images from some registry.
     const withImages = special.flatMap((pod) => usualImages(view).map((image) => withImage(pod, image)));
-    return [...simpleObjects(only(policies), written, () => [...special, ...withImages])].flatMap(toRequest);
+    return [...simpleObjects(only(policies), written, () => [...special, ...withImages])].flatMap((manifest) =>
+      toRequests(manifest, policies),
+    );
   };
 
-  const patchedSamples = new Map<string, readonly AdmissionRequest[]>();
-  const patchedBy = (policy: Mutation): readonly AdmissionRequest[] =>
-    orNew(patchedSamples, policy.name, () =>
-      samplesFor([policy])
-        .filter((request) => changes(policy, request))
-        .map((request) => after(request, [policy])),
-    );
-
   return {
-    patchesTwice: (policy) => patchedBy(policy).some((request) => changes(policy, request)),
-
-    isDoneAfterPatch(policy) {
-      if (policy.variables.some(({ name }) => name === NEEDS_PATCH)) return true;
-
-      const stillRuns = (request: AdmissionRequest): boolean =>
-        run([policy], request)?.records.some(({ kind }) => kind === 'mutate') ?? true;
-      return patchedBy(policy).length > 0 && !patchedBy(policy).some(stillRuns);
+    resultOf(policy) {
+      const trial = patchTrialOf(policy, view, kinds);
+      return worstOf(samplesFor([policy]).map((request) => trial(request, cluster)));
     },
 
-    compareOrders(first, second) {
+    compareOrders(first, second, hasCopy) {
       const both = [first, second];
       const samples = samplesFor(both);
-      const orders = [
+      const inBothOrders = [
         [[first], [second]],
         [[second], [first]],
       ];
+      const orders = hasCopy ? inBothOrders : [[[second]]];
       const stored = (request: AdmissionRequest, calls: readonly (readonly Mutation[])[]): string =>
         canonicalJson(after(request, ...calls).object ?? null);
       const differsWith = (...later: readonly (readonly Mutation[])[]): boolean =>

@@ -180,6 +180,7 @@ export function compilePolicies(given: readonly PolicyDocument[], options: Compi
     kubernetes,
     validating,
     mutating,
+    ...(mutating.some(({ backstop }) => backstop) && { testedMutations: [] }),
     customResources,
     mergeSchema: closure(schemas, kinds),
     nativeTypes: nativeClosure(builtinNative(kubernetes), [

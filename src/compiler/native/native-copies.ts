@@ -58,6 +58,8 @@ export function nativeCopiesOf(
   };
 }
 
+export const AFTER_UPGRADE = 'The first sync after an upgrade of the cluster installs it';
+
 /** Says why an API server of this minor version cannot run a policy with its exceptions, or `undefined` if it can. */
 export function whyClusterCannotRun(
   policy: CompiledPolicy,
@@ -65,11 +67,12 @@ export function whyClusterCannotRun(
   kubernetes: string | undefined,
 ): string | undefined {
   const extension = whyNotNative(policy);
-  if (extension) return extension;
-  if (kubernetes === undefined) return 'the version of the cluster is not known';
+  if (extension) return `${extension}. There is no way around that`;
+  if (kubernetes === undefined)
+    return 'the version of the cluster is not known. Give it as `kubernetes` in postern.yaml';
 
   const { minor, because } = lowestVersion(withConditionsOf(policy, activeExceptions));
-  return minor <= minorOf(kubernetes) ? undefined : `${because} needs Kubernetes 1.${minor}`;
+  return minor <= minorOf(kubernetes) ? undefined : `${because} needs Kubernetes 1.${minor}. ${AFTER_UPGRADE}`;
 }
 
 /**

@@ -11,8 +11,8 @@ import type { Diagnostic } from '#engine/diagnostics';
 import {
   type CompiledMutatingPolicy,
   type CompiledPolicies,
+  declaresNeedsPatch,
   exceptionsInPhase,
-  NEEDS_PATCH,
   namesPolicy,
   type Phase,
 } from '#engine/policy';
@@ -38,6 +38,13 @@ export interface CopiedMutation {
   readonly savesCall: boolean;
 }
 
+/** What trials have shown of the mutations. */
+export interface KnownMutations {
+  readonly copies?: readonly CopiedMutation[];
+  /** Whether a policy's filter is false for an object that needs no patch. */
+  readonly saysWhenNeeded?: (policy: CompiledMutatingPolicy) => boolean;
+}
+
 /**
  * The names of the bindings that deny or patch, by what an outage does to their requests.
  *
@@ -46,10 +53,12 @@ export interface CopiedMutation {
  */
 export interface Outage {
   /**
-   * What they would deny or patch is refused, and compliant requests are admitted. A filter of store format 3 also
+   * What they would deny is refused, and compliant requests are admitted. A filter of store format 3 also
    * refuses in doubt.
    */
   readonly refusesViolators: readonly string[];
+  /** Bindings of mutations. An object that needs their patch is refused, and any other admitted. Absent if there is none. */
+  readonly refusesUnpatched?: readonly string[];
   /** Compliant requests can be refused too. */
   readonly refusesAll: readonly string[];
   /** Requests are admitted without them. */
@@ -85,16 +94,18 @@ export interface OutdatedPrefilter {
 
 /**
  * Predicts what a routing does while the function does not answer. `compiled` is the view that decides in the cluster
- * now, with its exceptions. `native` names the validations that the API server runs too.
+ * now, with its exceptions. `native` names the validations that the API server runs too. By default, only a mutation with
+ * `NEEDS_PATCH` says when it is needed.
  */
 export function outageOf(
   { entries, excluded }: OutageRouting,
   compiled: CompiledPolicies,
   native: readonly string[],
-  copiedMutations: readonly CopiedMutation[] = [],
+  { copies = [], saysWhenNeeded = declaresNeedsPatch }: KnownMutations = {},
 ): Outage {
   const lists: Record<OutageEffect, string[]> = {
     refusesViolators: [],
+    refusesUnpatched: [],
     refusesAll: [],
     skips: [],
     patches: [],
@@ -105,8 +116,8 @@ export function outageOf(
     const subjects = subjectsOf(entry, compiled, excluded);
     const enforcing = subjects.filter(({ binding }) => isEnforcing(binding));
     for (const subject of [...enforcing, ...closedByThemselves(entry, subjects, excluded)]) {
-      const isPatched = isPatchedByCopy(entry, subject, copiedMutations, excluded);
-      const effect = isPatched ? 'patches' : outageEffect(entry, subject, native, excluded);
+      const isPatched = isPatchedByCopy(entry, subject, copies, excluded);
+      const effect = isPatched ? 'patches' : outageEffect(entry, subject, { native, excluded, saysWhenNeeded });
       if (effect) lists[effect].push(subject.binding.name);
     }
     outdated.push(outdatedIn(entry, enforcing, compiled, excluded));
@@ -127,6 +138,7 @@ export function outageOf(
   const leftOut = exceptionsLeftOut({ entries }).filter((name) => active.has(name));
   return {
     refusesViolators: [...new Set(lists.refusesViolators)],
+    ...(lists.refusesUnpatched.length > 0 && { refusesUnpatched: [...new Set(lists.refusesUnpatched)] }),
     refusesAll: [...new Set(lists.refusesAll)],
     skips: [...new Set(lists.skips)],
     ...(lists.patches.length > 0 && { patches: [...new Set(lists.patches)] }),
@@ -155,7 +167,7 @@ function closedByThemselves(
   );
 }
 
-type OutageEffect = 'refusesViolators' | 'refusesAll' | 'skips' | 'patches';
+type OutageEffect = 'refusesViolators' | 'refusesUnpatched' | 'refusesAll' | 'skips' | 'patches';
 
 /** Whether a native copy makes the binding's patch, and the patched object then needs no closed webhook. */
 function isPatchedByCopy(
@@ -171,17 +183,21 @@ function isPatchedByCopy(
   return !isClosed(entry, subject, excluded) || (isFiltered && copy.savesCall);
 }
 
+interface EffectInput extends Required<Pick<KnownMutations, 'saysWhenNeeded'>> {
+  readonly native: readonly string[];
+  readonly excluded: readonly string[];
+}
+
 /** Chooses the list of `Outage` for a binding. There is none if nothing calls it, or if it fails open and only warns. */
 function outageEffect(
   entry: RoutingEntry,
   subject: BindingSubject,
-  native: readonly string[],
-  excluded: readonly string[],
+  { native, excluded, saysWhenNeeded }: EffectInput,
 ): OutageEffect | undefined {
   const isNative = entry.phase === 'validate' && native.includes(subject.policy.name);
   if (!isCalled(subject)) return isNative && isEnforcing(subject.binding) ? 'refusesViolators' : undefined;
 
-  if (isClosed(entry, subject, excluded)) return isExact(entry, subject) ? 'refusesViolators' : 'refusesAll';
+  if (isClosed(entry, subject, excluded)) return refusalOf(entry, subject, saysWhenNeeded);
   if (!isEnforcing(subject.binding)) return undefined;
   return isNative ? 'refusesViolators' : 'skips';
 }
@@ -199,8 +215,9 @@ export function outageInPhase(
   { entries, excluded }: OutageRouting,
   compiled: CompiledPolicies,
   native: readonly string[],
+  mutations?: KnownMutations,
 ): Outage {
-  return outageOf({ entries: entries.filter((entry) => entry.phase === phase), excluded }, compiled, native);
+  return outageOf({ entries: entries.filter((entry) => entry.phase === phase), excluded }, compiled, native, mutations);
 }
 
 export interface DenyCount {
@@ -261,13 +278,15 @@ function shouldClose(entry: RoutingEntry, subject: BindingSubject): boolean {
   return (isUnfiltered ? closes : closesIfFiltered).includes('actions');
 }
 
-/**
- * Whether the binding's filter sends only what it would deny or patch. Without `posternNeedsPatch`, a mutating policy
- * gets all that it matches, even what it would leave as it is.
- */
-function isExact({ prefilter, phase }: RoutingEntry, { digest, policy }: BindingSubject): boolean {
-  if (!prefilter || digest in prefilter.unfiltered) return false;
-  return phase === 'validate' || policy.variables.some(({ name }) => name === NEEDS_PATCH);
+/** Says what a closed webhook gets of a binding. A mutation that does not say when it is needed gets all that it matches. */
+function refusalOf(
+  { prefilter }: RoutingEntry,
+  { digest, policy }: BindingSubject,
+  saysWhenNeeded: EffectInput['saysWhenNeeded'],
+): OutageEffect {
+  if (!prefilter || digest in prefilter.unfiltered) return 'refusesAll';
+  if (!('mutations' in policy)) return 'refusesViolators';
+  return saysWhenNeeded(policy) ? 'refusesUnpatched' : 'refusesAll';
 }
 
 /**

@@ -65,7 +65,7 @@ function refusalTexts({ outage, failClosed, denyBindings }: Cluster): readonly s
   const count = `${holding} of ${plural(total, 'Deny binding')} ${holding === 1 || total === 1 ? 'holds' : 'hold'}`;
 
   if (refusesCompliant) return ['refuses requests', ...(holding < total ? [count] : [])];
-  if (!refusesViolators) return ['admits requests'];
+  if (!refusesViolators) return [outage?.refusesUnpatched ? 'refuses what needs a patch' : 'admits requests'];
   return [holding < total ? count : 'refuses violators'];
 }
 

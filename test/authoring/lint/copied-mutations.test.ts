@@ -1,7 +1,7 @@
 /** Which marked mutations get a native copy. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { chooseCopiedMutations } from '#authoring/lint';
 import { viewOf } from '#engine/policy';
 import { compile, exception, NATIVE, object, withParam } from '../../support/fixtures/manifests.ts';
@@ -9,8 +9,10 @@ import { defaulting, lacks } from '../../support/fixtures/marked-mutations.ts';
 
 const CLUSTER = { kubernetes: '1.36', mutateFirst: true };
 
-function choose(manifests, cluster = {}) {
-  const { copied, leftOut } = chooseCopiedMutations(compile(manifests), { ...CLUSTER, ...cluster });
+/** `stored` replaces fields of the bundle. */
+function choose(manifests, cluster = {}, stored = {}) {
+  const view = { ...compile(manifests), ...stored };
+  const { copied, leftOut } = chooseCopiedMutations(view, { ...CLUSTER, ...cluster });
   return { copied: copied.map(({ policy }) => policy.name), leftOut, saves: copied.map(({ savesCall }) => savesCall) };
 }
 
@@ -20,6 +22,8 @@ const rules = (apiGroups, resources) => ({
     matchConstraints: { resourceRules: [{ apiGroups, apiVersions: ['v1'], operations: ['CREATE'], resources }] },
   },
 });
+
+const RARELY = `${lacks('a')} && size(object.spec.containers) == 7`;
 
 const inNamespaces = (name) => ({ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } } });
 
@@ -33,7 +37,7 @@ describe('a mutation by itself', () => {
   });
 
   it.each([
-    ['before 1.36', {}, { kubernetes: '1.35' }, /^a: .* needs Kubernetes 1\.36$/],
+    ['before 1.36', {}, { kubernetes: '1.35' }, /^a: .* needs Kubernetes 1\.36\. .*upgrade/],
     ['for an unknown version', {}, { kubernetes: undefined }, /is not known/],
     ['without mutateFirst', {}, { mutateFirst: false }, /overtake the webhooks of others/],
     ['with Never', { spec: { reinvocationPolicy: 'Never' } }, {}, /needs `reinvocationPolicy: IfNeeded`/],
@@ -41,6 +45,8 @@ describe('a mutation by itself', () => {
     ['for all resources', rules([''], ['*']), {}, /wildcard/],
     ['for all groups', rules(['*'], ['pods']), {}, /wildcard/],
     ['for webhooks', rules(['admissionregistration.k8s.io'], ['mutatingwebhookconfigurations']), {}, /no webhook gets/],
+    ['for a custom resource', rules(['example.com'], ['widgets']), {}, /for five seconds .* no way around/],
+    ['if no object gets its patch', { when: RARELY }, {}, /not checked whether .* Add a test/],
     [
       'if it is not idempotent',
       { when: 'true', value: "object.metadata.?annotations.?a.orValue('') + 'x'" },
@@ -60,7 +66,9 @@ describe('a mutation by itself', () => {
     };
 
     expect(chosenWith({})).toEqual([]);
-    expect(chosenWith({ matchConditions })).toEqual([expect.stringMatching(/^a: .* of the exception operators$/)]);
+    expect(chosenWith({ matchConditions })).toEqual([
+      expect.stringMatching(/^a: .* of the exception operators\. Limit/),
+    ]);
   });
 
   it.each([
@@ -85,22 +93,53 @@ describe('a mutation by itself', () => {
     expect(choose([policy, ...bound]).copied).toEqual(copied);
   });
 
+  it.each([
+    ['done', { copied: ['a'], saves: [true], leftOut: [] }],
+    ['still-matches', { copied: ['a'], saves: [false], leftOut: [] }],
+    ['patches-again', onlyLeftOut(/double its patch/)],
+  ])('that only its tests have patched gets what their result `%s` allows', (result, choice) => {
+    const testedMutations = [{ name: 'a', result }];
+    expect(choose([defaulting('a', { when: RARELY })], {}, { testedMutations })).toEqual(choice);
+  });
+
+  it('gets none if a test speaks against it, whatever the made-up objects show', () => {
+    const testedMutations = [{ name: 'a', result: 'patches-again' }];
+    expect(choose([defaulting('a')], {}, { testedMutations })).toEqual(onlyLeftOut(/double its patch/));
+  });
+
+  it('in a bundle without results of tests, it needs no evidence, but still none is made for a custom resource', () => {
+    const older = (more) => choose([defaulting('a', more)], {}, { testedMutations: undefined });
+
+    expect(older({ when: RARELY })).toEqual({ copied: ['a'], saves: [false], leftOut: [] });
+    expect(older(rules(['example.com'], ['widgets']))).toEqual(onlyLeftOut(/for five seconds/));
+  });
+
+  it.each([
+    ['params.data.map(key, key)', onlyLeftOut(/order of a map.* Sort the keys/)],
+    ['params.data.map(key, key).sort()', { copied: ['a'], saves: [true], leftOut: [] }],
+  ])('that joins %s gets a copy only if the order is fixed', (keys, choice) => {
+    const joining = defaulting('a', { ...withParam({ name: 'p', namespace: 'shop' }), value: `${keys}.join()` });
+    expect(choose([joining, object('ConfigMap', 'p', 'shop', { data: { x: '', y: '' } })])).toEqual(choice);
+  });
+
   it('saves no call if its conditions stay true after its patch', () => {
     expect(choose([defaulting('a', { when: 'true' })])).toMatchObject({ copied: ['a'], saves: [false] });
   });
 });
 
 describe('beside another mutation', () => {
+  const B_IS_TESTED = { testedMutations: [{ name: 'b', result: 'done' }] };
   const rival = (name, more) => defaulting(name, { key: 'tier', value: `'${name}'`, ...more });
 
-  it('it does not overtake one without a copy, nor do those behind it', () => {
-    const follower = defaulting('c', { when: `!(${lacks('b')}) && ${lacks('c')}` });
-    const second = defaulting('b', { when: `!(${lacks('a')}) && ${lacks('b')}` });
+  it('it does not overtake a rival without a copy, and is told that the names give the order', () => {
+    expect(choose([rival('a', { annotations: {} }), rival('b')])).toEqual(
+      onlyLeftOut(/^b: .* would overtake a,.* order of their names.* rename one so that a comes later$/),
+    );
+  });
 
-    expect(choose([defaulting('a', { annotations: {} }), second, follower]).leftOut).toEqual([
-      expect.stringMatching(/^b: .* would overtake a,/),
-      expect.stringMatching(/^c: .* would overtake b,/),
-    ]);
+  it('it overtakes one without a copy if the function then makes the same object', () => {
+    const follower = defaulting('b', { when: `!(${lacks('a')}) && ${lacks('b')}` });
+    expect(choose([defaulting('a', { annotations: {} }), follower], {}, B_IS_TESTED)).toMatchObject({ copied: ['b'], leftOut: [] });
   });
 
   it('it may run before a later one without a copy', () => {
@@ -131,14 +170,15 @@ describe('beside another mutation', () => {
   it('of two rival defaults only the first gets one', () => {
     expect(choose([rival('a'), rival('b')])).toMatchObject({
       copied: ['a'],
-      leftOut: [expect.stringMatching(/^b: .* depends on whether a runs first$/)],
+      leftOut: [expect.stringMatching(/^b: .* depends on whether a runs first\. .* Merge the two into one policy$/)],
     });
   });
 
   it('it gets none if no trial makes both patch', () => {
     const when = `${lacks('tier')} && size(object.spec.containers) == 7`;
+    const testedMutations = ['a', 'b'].map((name) => ({ name, result: 'done' }));
 
-    expect(choose([rival('a', { when }), rival('b', { when })])).toMatchObject({
+    expect(choose([rival('a', { when }), rival('b', { when })], {}, { testedMutations })).toMatchObject({
       copied: ['a'],
       leftOut: [expect.stringMatching(/^b: .* is not known whether/)],
     });
@@ -146,7 +186,7 @@ describe('beside another mutation', () => {
 
   it('it gets one if both orders end alike, even if one of them needs a call for that', () => {
     const follower = defaulting('b', { when: `!(${lacks('a')}) && ${lacks('b')}` });
-    expect(choose([defaulting('a'), follower])).toEqual({ copied: ['a', 'b'], saves: [true, false], leftOut: [] });
+    expect(choose([defaulting('a'), follower], {}, B_IS_TESTED)).toEqual({ copied: ['a', 'b'], saves: [true, false], leftOut: [] });
   });
 });
 
@@ -159,6 +199,28 @@ describe('the shipped mutations', () => {
       .map((object) =>
         object.kind === 'MutatingAdmissionPolicy' ? { ...object, metadata: { name, ...NATIVE } } : object,
       );
+
+  const PARAMS = { 'image-mirror': { 'docker.io': 'mirror.example.com/hub' }, 'pull-secrets': { secrets: 'pull' } };
+  const filledIn = (one) => (one.kind === 'ConfigMap' ? { ...one, data: PARAMS[one.metadata.name] ?? one.data } : one);
+  const ALL = readdirSync('policies', { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() && marked(entry.name).some((one) => one?.spec?.mutations))
+    .map(({ name }) => name);
+
+  it('all get their copies together, except for the one that asks a registry', () => {
+    const attestor = parse(readFileSync('policies/image-signatures/attestor.yaml', 'utf8'));
+    const copied = ALL.filter((name) => name !== 'image-pinning');
+
+    expect(copied).toHaveLength(8);
+    expect(choose([...ALL.flatMap(marked).map(filledIn), attestor])).toMatchObject({
+      copied,
+      leftOut: [expect.stringMatching(/^image-pinning: /)],
+    });
+  });
+
+  it('those that are not set up yet keep no later one from its copy', () => {
+    const { copied } = choose(['image-mirror', 'image-pinning', 'inject-sidecar'].flatMap(marked));
+    expect(copied).toEqual(['inject-sidecar']);
+  });
 
   it.each([
     ['docker.io', true],

@@ -43,7 +43,7 @@ it.each([
     'a mutation that says when it patches',
     mutation('a', undefined, NEEDS_PATCH),
     { ...FILTERED, ...CLOSED },
-    'refusesViolators',
+    'refusesUnpatched',
   ],
   [
     'one that does not',

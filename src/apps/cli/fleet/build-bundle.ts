@@ -1,7 +1,7 @@
 /** What `publish` and `sync` do first. */
 
 import { compileSources, findTests, quotableIn, readManifests, withoutQuotes } from '#authoring/files';
-import { findTraps, fleetSlips, switchedOff } from '#authoring/lint';
+import { findTraps, fleetSlips, switchedOff, withTestedMutations } from '#authoring/lint';
 import { type Io, printDiagnostics, spanToFilePosition } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
 import { isDefinition, withClasses, withDefaultHelp } from '#compiler/compile';
@@ -62,7 +62,7 @@ export async function buildBundle(
   }
   const policies = compiled.validating.length + compiled.mutating.length;
   say(`${plural(policies, 'policy')}, ${plural(suite.results.length, 'test')} passed\n`);
-  const published = asPublished(project, compiled, objects);
+  const published = asPublished(project, await withTestedMutations(compiled, { paths, exclude, objects }, io), objects);
   const emptyParams = faults.filter(({ code }) => code === switchedOff.code).map(({ message }) => message);
   const exceptionsWithoutNamespaces = namesWithoutNamespaces(documents);
   const bundle = { ...(await encodeBundle({ compiled: published, source })), exceptionsWithoutNamespaces };

@@ -2,6 +2,7 @@
  * Says why an *outage*, a time in which the function does not answer, refuses an object that the function admits, and
  * what to do about it. find-refusals.ts finds such objects, and evidence.ts collects the `RefusalEvidence`.
  */
+import { sayingWhenNeeded } from '#authoring/lint';
 import { someOf } from '#authoring/output';
 import { compileExpression } from '#compiler/compile';
 import { MUTATING_COPIES_SINCE } from '#compiler/native';
@@ -33,7 +34,9 @@ export function withCopyFix(cause: Cause, mutations: readonly string[]): Cause {
 
 /** Lists the bindings for which an outage refuses all requests, and not only violators. */
 export function listUnfilteredBindings(routing: Routing, compiled: CompiledPolicies): UnfilteredBindings {
-  const namesIn = (phase: Phase): readonly string[] => outageInPhase(phase, routing, compiled, []).refusesAll;
+  const mutations = { saysWhenNeeded: sayingWhenNeeded(compiled) };
+  const namesIn = (phase: Phase): readonly string[] =>
+    outageInPhase(phase, routing, compiled, [], mutations).refusesAll;
   return { mutate: namesIn('mutate'), validate: namesIn('validate') };
 }
 
@@ -66,8 +69,8 @@ export function listPartlyFiltered({ validating }: CompiledPolicies): readonly s
  * it matches, whatever the exceptions. Judging an object by the result shows which of those bindings apply to it.
  */
 export function warningOnEveryMatch(phase: Phase, routing: Routing, compiled: CompiledPolicies): CompiledPolicies {
-  const { refusesViolators, refusesAll } = outageInPhase(phase, routing, compiled, []);
-  const closing = new Set([...refusesViolators, ...refusesAll]);
+  const { refusesViolators, refusesUnpatched = [], refusesAll } = outageInPhase(phase, routing, compiled, []);
+  const closing = new Set([...refusesViolators, ...refusesUnpatched, ...refusesAll]);
 
   const result = compileExpression('false', 'validation', { params: false, variables: [] });
   if (!result.ok) throw new Error(result.error);
@@ -143,7 +146,7 @@ export function explainRefusal(
     if (suspects.length === 0)
       return { reason, fix: `${fix}. If no policy changes the object, ${TOO_LARGE}: make it smaller` };
 
-    // Only mutations with `posternNeedsPatch` match the object, so there is no binding to name.
+    // Only mutations that say when they are needed match the object, so there is no binding to name.
     if (unfiltered.length === 0 && applying.length > 0) return { reason, fix };
 
     const names = someOf(suspects, 'bindings');

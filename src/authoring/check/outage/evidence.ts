@@ -48,8 +48,8 @@ export function createEvidence(setup: Setup, denying: CompiledPolicies, routing:
   const leftOut = exceptionsLeftOut(routing);
 
   const closedBindings = (phase: Phase): readonly string[] => {
-    const { refusesViolators, refusesAll } = outageInPhase(phase, routing, compiled, []);
-    return [...refusesViolators, ...refusesAll];
+    const { refusesViolators, refusesUnpatched = [], refusesAll } = outageInPhase(phase, routing, compiled, []);
+    return [...refusesViolators, ...refusesUnpatched, ...refusesAll];
   };
   const closed = once(() => ({ mutate: closedBindings('mutate'), validate: closedBindings('validate') }));
 

@@ -124,11 +124,8 @@ function judgesFor(setup: Setup, { installed = [], installedCopies = [], ...opti
   const enginePolicies = { ...compiled, validating: denying };
 
   const cluster = { kubernetes: options.kubernetes ?? DEFAULT_VERSION, mutateFirst: options.mutateFirst };
-  // A copy after which a closed webhook may still be called counts as absent.
   const copiesIn = (view: CompiledPolicies): readonly CompiledMutatingPolicy[] =>
-    chooseCopiedMutations(view, cluster)
-      .copied.filter(({ policy, savesCall }) => savesCall || policy.failurePolicy === 'Ignore')
-      .map(({ policy }) => policy);
+    chooseCopiedMutations(view, cluster).copied.map(({ policy }) => policy);
   const copies = copiesIn(compiled);
   // A binding with several params has a copy for each, named `<binding>.<namespace>.<param>`.
   const present = copies.filter(({ bindings }) =>
@@ -136,7 +133,8 @@ function judgesFor(setup: Setup, { installed = [], installedCopies = [], ...opti
   );
 
   const withAllCopies = once(() => {
-    const all = copiesIn({ ...compiled, mutating: compiled.mutating.map((policy) => ({ ...policy, backstop: true })) });
+    const marked = compiled.mutating.map((policy) => ({ ...policy, backstop: true }));
+    const all = copiesIn({ ...compiled, mutating: marked });
     const unmarked = all.map(({ name }) => name).filter((name) => !copies.some((copy) => copy.name === name));
     return { judge: judgeFor(setup, () => undefined, asEngine(generated, all, compiled)), unmarked };
   });

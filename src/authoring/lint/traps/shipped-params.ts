@@ -1,7 +1,7 @@
 /** A param of a shipped policy that is typed in a way which the policy does not understand, such as a list with commas, or that is empty. */
 import { type PolicyDocument, readPath } from '#compiler/compile';
 import { nearest } from '#engine/kubernetes';
-import { objectAt, stringAt } from '#engine/values';
+import { type JsonObject, objectAt, stringAt } from '#engine/values';
 import { type ParamFormat, SHIPPED_PARAMS, type ShippedParams, type ValueFormat } from './param-formats.ts';
 import type { Trap, TrapFinding, TrapPolicy } from './trap.ts';
 
@@ -29,7 +29,7 @@ export function emptyParamFindings(policy: TrapPolicy): readonly TrapFinding[] {
   if (!needs || !isCopy(policy.document)) return [];
 
   return policy.params
-    .filter((document) => isEmpty(document, needs.keys))
+    .filter((document) => isEmpty(document.object, needs.keys))
     .map((document) => ({
       document,
       place: objectAt(document.object, 'data') ? ['data'] : ['metadata', 'name'],
@@ -38,7 +38,13 @@ export function emptyParamFindings(policy: TrapPolicy): readonly TrapFinding[] {
     }));
 }
 
-function isEmpty({ object }: PolicyDocument, neededKeys: readonly string[] | undefined): boolean {
+/** Whether these params switch off the shipped policy of this name. */
+export function areAllEmpty(name: string, params: readonly JsonObject[]): boolean {
+  const needs = SHIPPED_PARAMS.get(name)?.needs;
+  return needs !== undefined && params.length > 0 && params.every((param) => isEmpty(param, needs.keys));
+}
+
+function isEmpty(object: JsonObject, neededKeys: readonly string[] | undefined): boolean {
   if (neededKeys) return neededKeys.every((key) => stringAt(object, 'data', key).trim() === '');
   return Object.keys(objectAt(object, 'data') ?? {}).length === 0;
 }

@@ -3,6 +3,7 @@ import { findTests, readSettingsDocument, readText } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { readTestCase, readTestFile } from '#authoring/testing/test-file.ts';
 import { InputError } from '#engine/diagnostics';
+import type { AdmissionRequest } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import type { AssumedCluster } from '../assumed-cluster.ts';
 import type { Simulation } from '../simulation.ts';
@@ -21,16 +22,21 @@ export interface TestObject {
   readonly test: JsonObject;
   /** Where it is: `tests[2] of policies/team/tests.yaml`. It quotes nothing of the file, as a plan can be public. */
   readonly place: string;
+  readonly request: AdmissionRequest;
   readonly namespace: string;
   /** What the test says of its cluster, such as namespaces, images and look-ups. */
   readonly facts: AssumedCluster;
 }
 
 /** Reads the test files at some paths, without parsing them. */
-export async function readTestFiles(paths: readonly string[], io: Io): Promise<readonly TestText[]> {
+export async function readTestFiles(
+  paths: readonly string[],
+  io: Io,
+  exclude: readonly string[] = [],
+): Promise<readonly TestText[]> {
   const files: TestText[] = [];
   try {
-    for (const path of await findTests(paths)) files.push({ path, text: await readText(path, io) });
+    for (const path of await findTests(paths, exclude)) files.push({ path, text: await readText(path, io) });
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
   }
@@ -49,6 +55,7 @@ export function readTestObjects({ path, text }: TestText, simulation: Simulation
         return [
           {
             test,
+            request,
             place: `tests[${index}] of ${path}`,
             namespace: request.namespace || SAMPLE_NAMESPACE,
             facts: cluster,

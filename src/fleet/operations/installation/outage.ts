@@ -3,9 +3,11 @@
  * prediction: it admits all requests.
  */
 
+import { sayingWhenNeeded } from '#authoring/lint';
 import { someOf } from '#authoring/output';
 import { type Outage, outageOf, WIDENED } from '#compiler/webhook';
-import { viewOf } from '#engine/policy';
+import { splitResource } from '#engine/kubernetes';
+import { type CompiledPolicies, type CompiledPolicy, viewOf } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
@@ -36,11 +38,13 @@ export async function outageIn(
 
   const { policies, mutations, digest } = await wantedNativeCopies(fleet, name, cluster, served);
   const view = viewOf(compiled, { ...served, cluster: name, now: fleet.now() });
-  const outage = outages(view, `${served.routing} ${digest}`, () => outageOf(routing, view, policies, mutations));
+  const outage = outages(view, `${served.routing} ${digest}`, () =>
+    outageOf(routing, view, policies, { copies: mutations, saysWhenNeeded: sayingWhenNeeded(view) }),
+  );
 
   // A prefilter of store format 3 lacks `exact`. It also refuses in doubt, so the usual summary would be wrong.
   const isOlderPrefilter = routing.entries.some(({ prefilter }) => prefilter && !prefilter.exact);
-  return { outage: { ...outage, summary: isOlderPrefilter ? OLD_FILTER : summarizeOutage(outage) } };
+  return { outage: { ...outage, summary: isOlderPrefilter ? OLD_FILTER : summarizeOutage(outage, view) } };
 }
 
 const OLD_FILTER =
@@ -50,7 +54,8 @@ const OLD_FILTER =
  * Describes an outage in one sentence. For each list, it claims only what test/cluster/prefilter/outage.cluster.ts and
  * the property tests show.
  */
-function summarizeOutage({ refusesViolators, refusesAll, skips, patches, outdated, widened, leftOut }: Outage): string {
+function summarizeOutage(outage: Outage, view: CompiledPolicies): string {
+  const { refusesViolators, refusesUnpatched, refusesAll, skips, patches, outdated, widened, leftOut } = outage;
   // `outdated` is set if the prefilter was compiled for other rules or exceptions than the function has by now.
   const { stillRefused = [], notYetRefused = [] } = outdated ?? {};
   const skippedEvenAfterSync = skips.filter((name) => !notYetRefused.includes(name));
@@ -59,6 +64,7 @@ function summarizeOutage({ refusesViolators, refusesAll, skips, patches, outdate
 
   const refused = [
     ...clause('refuses violators of', refusesViolators),
+    ...clause(`refuses ${describeUnpatched(refusesUnpatched, view)} of`, refusesUnpatched),
     ...clause('can refuse compliant requests too for', refusesAll),
     ...clause('refuses the workloads of', leftOut, 'exceptions').map(
       (text) => `${text}, which the prefilter cannot hold`,
@@ -72,7 +78,7 @@ function summarizeOutage({ refusesViolators, refusesAll, skips, patches, outdate
   const untilSync = [
     ...clause('refuses by the earlier rules of', changed).map((text) => `${text}, instead of the present ones`),
     ...clause('refuses by the earlier rules of', withoutChanged(stillRefused)),
-    ...clause('admits violators of', withoutChanged(notYetRefused)),
+    ...describeAdmitted(withoutChanged(notYetRefused), view).map((text) => `admits ${text}`),
     ...clause('refuses the workloads of', outdated?.newExceptions, 'exceptions'),
     ...clause('admits the former workloads of', outdated?.endedExceptions, 'exceptions'),
   ];
@@ -93,4 +99,28 @@ function summarizeOutage({ refusesViolators, refusesAll, skips, patches, outdate
     ...(untilSync.length > 0 ? [`until the next sync it also ${untilSync.join(', and ')}`] : []),
     ...widening,
   ].join('; ');
+}
+
+/** Names what some bindings object to, such as "violators of no-host-network" and "Pods that need the patch of mirror". */
+export function describeAdmitted(bindings: readonly string[], view: CompiledPolicies): readonly string[] {
+  const validating = bindings.filter((name) => view.validating.some((policy) => hasBinding(policy, [name])));
+  const mutating = bindings.filter((name) => !validating.includes(name));
+  return [
+    ...(validating.length > 0 ? [`violators of ${someOf(validating, 'bindings')}`] : []),
+    ...(mutating.length > 0 ? [`${describeUnpatched(mutating, view)} of ${someOf(mutating, 'bindings')}`] : []),
+  ];
+}
+
+/** Returns "Pods that need the patch", or "objects that need the patch" if one of the bindings is for other kinds too. */
+function describeUnpatched(bindings: readonly string[] = [], { mutating }: CompiledPolicies): string {
+  const resources = mutating
+    .filter((policy) => hasBinding(policy, bindings))
+    .flatMap(({ matchConstraints }) => matchConstraints?.resourceRules ?? [])
+    .flatMap((rule) => rule.resources ?? []);
+  const areAllPods = resources.every((entry) => splitResource(entry).resource === 'pods');
+  return `${areAllPods ? 'Pods' : 'objects'} that need the patch`;
+}
+
+function hasBinding({ bindings }: CompiledPolicy, names: readonly string[]): boolean {
+  return bindings.some(({ name }) => names.includes(name));
 }

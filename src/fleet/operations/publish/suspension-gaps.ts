@@ -4,6 +4,7 @@
  */
 
 import pMap from 'p-map';
+import { sayingWhenNeeded } from '#authoring/lint';
 import { shellCommand } from '#authoring/output';
 import { referenceOf } from '#cluster-client';
 import { outageOf } from '#compiler/webhook';
@@ -124,6 +125,8 @@ async function nativeCopyGap(
 }
 
 const REFUSES_VIOLATORS = 'the prefilter still has the policy, so an outage of the function can refuse its violators';
+const REFUSES_UNPATCHED =
+  'the prefilter still has the policy, so an outage of the function can refuse objects that need its patch';
 const REFUSES_ALL = 'the webhooks fail closed, so an outage of the function still refuses requests';
 
 /** Says what an outage of the function would still refuse because of the policy, if anything. */
@@ -148,10 +151,17 @@ async function outageGap(
     const bindings = allPolicies(view).flatMap((candidate) =>
       candidate.name === policy ? candidate.bindings.map((binding) => binding.name) : [],
     );
-    const { refusesAll, refusesViolators, outdated } = outageOf(routing, view, []);
-    const refused = [...refusesViolators, ...(outdated?.stillRefused ?? [])];
+    const {
+      refusesAll,
+      refusesViolators,
+      refusesUnpatched = [],
+      outdated,
+    } = outageOf(routing, view, [], { saysWhenNeeded: sayingWhenNeeded(view) });
+    const refused = [...refusesViolators, ...refusesUnpatched, ...(outdated?.stillRefused ?? [])];
+    const isMutation = view.mutating.some((candidate) => candidate.name === policy);
     if (bindings.some((binding) => refusesAll.includes(binding))) return REFUSES_ALL;
-    if (bindings.some((binding) => refused.includes(binding))) return REFUSES_VIOLATORS;
+    if (bindings.some((binding) => refused.includes(binding)))
+      return isMutation ? REFUSES_UNPATCHED : REFUSES_VIOLATORS;
   }
   return undefined;
 }

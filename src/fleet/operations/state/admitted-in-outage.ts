@@ -2,6 +2,7 @@
 import { someOf } from '#authoring/output';
 import type { CompiledPolicies } from '#engine/policy';
 import { DAY_MS } from '#engine/values';
+import { describeAdmitted } from '../installation/outage.ts';
 import type { ObservedClusterState } from './cluster-state.ts';
 
 /**
@@ -10,8 +11,9 @@ import type { ObservedClusterState } from './cluster-state.ts';
  */
 export function listAdmittedInOutage(
   { outage, now }: Pick<ObservedClusterState, 'outage' | 'now'>,
-  { exceptions = [] }: CompiledPolicies,
+  compiled: CompiledPolicies,
 ): readonly string[] {
+  const { exceptions = [] } = compiled;
   const { notYetRefused = [], endedExceptions = [] } = outage?.outdated ?? {};
   const justExpired = exceptions
     .filter(({ expires }) => Date.parse(expires) <= now && now - Date.parse(expires) < DAY_MS)
@@ -19,7 +21,7 @@ export function listAdmittedInOutage(
   const ended = endedExceptions.filter((name) => !justExpired.includes(name));
 
   return [
-    ...(notYetRefused.length > 0 ? [`violators of ${someOf(notYetRefused, 'bindings')}`] : []),
+    ...describeAdmitted(notYetRefused, compiled),
     ...(ended.length > 0 ? [`the former workloads of the exception ${someOf(ended, 'exceptions')}`] : []),
   ];
 }

@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { webhookConfigurations } from '#compiler/webhook';
 import { compile, policy, rule } from '../../../compiler/prefilter/judge.ts';
 import { exception } from '../../../support/fixtures/manifests.ts';
+import { defaulting, lacks } from '../../../support/fixtures/marked-mutations.ts';
 import { runPostern } from '../../../support/run-postern.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { fakeKubectl } from '../fake-kubectl.ts';
@@ -359,4 +360,34 @@ it('--outage applies native copies of mutations, and names the annotation where 
   expect(await fixFor('IfNeeded', {})).toContain('give add-team the annotation `postern/native: "true"`');
   expect(await fixFor('Never', marked)).not.toContain('postern/native');
   expect(await fixFor('IfNeeded', marked, '--kubernetes', '1.35')).not.toContain('postern/native');
+});
+
+/** A project with a marked mutation that no made-up object needs. */
+async function projectWithRareMutation(more) {
+  const when = `size(object.spec.containers) == 2 && ${lacks('pair')}`;
+  const folder = await folderWith(defaulting('pair', { when, ...more }));
+  const clusters = { prod: { kubernetes: '1.36' } };
+  await writeFile(join(folder, 'postern.yaml'), JSON.stringify({ store: 'store', policies: ['.'], clusters }));
+  return folder;
+}
+
+const PAIR = { ...pod('web'), spec: { containers: ['a', 'b'].map((name) => ({ name, image: 'app:1' })) } };
+
+async function addTest(folder) {
+  const patched = { metadata: { annotations: { pair: 'x' } } };
+  const tests = [{ name: 'a pair', object: PAIR, expect: { allowed: true, patched } }];
+  await mkdir(join(folder, 'test'));
+  await writeFile(join(folder, 'test', 'tests.yaml'), JSON.stringify({ policies: ['../policy.yaml'], tests }));
+}
+
+it.each([
+  ['are false after its patch', {}, 0],
+  ['stay true', { when: 'size(object.spec.containers) == 2' }, 1],
+])('--outage applies a copy that a test has earned, and whose conditions %s', async (_, more, code) => {
+  const folder = await projectWithRareMutation(more);
+  const check = () => run(['check', '-', '-C', folder, '--cluster', 'prod', '--outage'], [PAIR]);
+  expect(await check()).toMatchObject({ code: 1, out: expect.stringContaining('refuses 1 of 1') });
+
+  await addTest(folder);
+  expect(await check()).toMatchObject({ code, out: expect.stringContaining(`refuses ${code} of 1`) });
 });

@@ -160,7 +160,7 @@ it('so do native copies', () => {
   expect(nativeCopiesOf(compiled, '1.36', [])).toEqual({
     objects: [],
     policies: [],
-    leftOut: ['p: only the function has `images.verify`'],
+    leftOut: ['p: only the function has `images.verify`. There is no way around that'],
   });
 });
 
