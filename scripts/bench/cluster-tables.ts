@@ -52,7 +52,7 @@ export function addedTimesTable(figures: readonly Figures[], noiseMs: number): T
       const calls = Math.round(findFigures(figures, mode, pod).calls * 100) / 100;
       return `${formatTime(latency, noiseMs)} / ${formatTime(cpu, noiseMs)} (${calls})`;
     });
-    return [mode, ...cells, findFigures(figures, mode, 'small').pause.toFixed(0)];
+    return [mode, ...cells, findFigures(figures, mode, pods[0] ?? '').pause.toFixed(0)];
   });
   return [['added ms: latency / CPU (calls)', ...pods, 'slowest ms after an apply'], ...rows];
 }
@@ -61,12 +61,12 @@ export function addedTimesTable(figures: readonly Figures[], noiseMs: number): T
  * Divides what postern adds to the run's last Pod by what native policies add, for each host: in all, and beyond the
  * host's empty handler. That handler has no prefilter, so the prefilter's time counts as postern's.
  *
- * A run with `--floor` has no native policies. Its prefilter is divided by `FALSE_CONDITIONS`.
+ * `peer` names a mode to divide by instead. A run with `--floor` has neither, and is divided by `FALSE_CONDITIONS`.
  */
-export function ratiosTable(figures: readonly Figures[], noiseMs: number): Table {
+export function ratiosTable(figures: readonly Figures[], noiseMs: number, peer: string = NATIVE): Table {
   const modes = distinct(figures, 'mode');
   const pod = distinct(figures, 'pod').at(-1) ?? '';
-  const divisor = modes.includes(NATIVE) ? NATIVE : FALSE_CONDITIONS;
+  const divisor = modes.includes(peer) ? peer : FALSE_CONDITIONS;
   const theirs = addedTimes(figures, divisor, pod);
 
   const formatRatios = (mode: string, base: string): string => {

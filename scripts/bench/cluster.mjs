@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- cluster [--rounds 7 --requests 200 --distances 10,40 --platforms --peers --floor --mutations 20 --write]`: admission in a real API server, native and by webhook. Needs Go for
+ * `npm run bench -- cluster [--rounds 7 --requests 200 --distances 10,40 --platforms --peers --patches --floor --mutations 20 --write]`: admission in a real API server, native and by webhook. Needs Go for
  * the first run. `--peers` adds Kyverno and Gatekeeper, and leaves out policies that they cannot run as postern does.
+ * It then measures a Pod that needs five patches beside Kyverno. `--patches` measures only that.
  * `--platforms` adds the Worker and the Lambda handler. `--distances` are round-trip times in milliseconds.
  * `--floor` compares only the prefilter with its floor, and writes nothing.
  * `--mutations` replaces the shipped policies by one validation and so many mutations that must run in order.
@@ -9,6 +10,7 @@
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { measureCluster } from '../../test/bench/cluster.ts';
+import { PEERS } from '../../test/bench/peers.ts';
 import { buildPeers } from '../../test/bench/run-peers.ts';
 import { sized } from '../../test/bench/size.ts';
 import { clusterPrograms } from '../../test/cluster/harness/programs.ts';
@@ -22,6 +24,7 @@ const { values } = parseArgs({
     requests: { type: 'string', default: '200' },
     distances: { type: 'string', default: '10,40' },
     peers: { type: 'boolean', default: false },
+    patches: { type: 'boolean', default: false },
     platforms: { type: 'boolean', default: false },
     floor: { type: 'boolean', default: false },
     mutations: { type: 'string', default: '0' },
@@ -30,46 +33,25 @@ const { values } = parseArgs({
 });
 const programs = await clusterPrograms(console.error);
 if (programs === undefined) process.exit(0);
-const peers = values.peers ? await buildPeers(programs, console.error) : [];
 
-/** Peers get what validates in the one webhook with `failurePolicy: Fail`. Kyverno does not report violations of `resource-limits`. */
-const NOT_FOR_PEERS = /^kind: Mutating|^ {2}(failurePolicy: Ignore|name: resource-limits)/m;
-const forPods = shippedForPods((text) => !(values.peers && NOT_FOR_PEERS.test(text)));
 const mutations = Number(values.mutations);
-const policies = mutations > 0 ? ['image-digests'] : sized(forPods, ['image-digests', 'default-resource-requests']);
-const figures = await measureCluster(programs, {
-  policies,
-  mutations,
-  peers,
-  platforms: values.platforms,
-  isFloorOnly: values.floor,
-  distances: values.distances.split(',').filter(Boolean).map(Number),
-  rounds: Number(values.rounds),
-  requests: Number(values.requests),
-  progress: (text) => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`),
-});
-if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
-
-if (figures.some(({ mode, calls }) => mode === tables.FALSE_CONDITIONS && calls > 0))
-  throw new Error('the floor has called a webhook');
-
 /** Added times scatter by about this much between runs, in milliseconds. The many rounds of `--floor` resolve more. */
 const noiseMs = values.floor ? 0.1 : 0.5;
-const base = figures.find(({ mode, pod }) => mode === tables.NO_POLICIES && pod === 'small');
-const note = [
-  `${policies.length + mutations} policies, medians of ${values.rounds} rounds of ${values.requests} Pods, load average ${loadavg()[1].toFixed(1)}.`,
-  `Without policies a small Pod takes ${base.latency.toFixed(1)} ms.`,
-].join(' ');
-const added = tables.addedTimesTable(figures, noiseMs);
-const ratios = tables.ratiosTable(figures, noiseMs);
 
-console.log(note);
-for (const table of [added, ratios]) {
-  console.log();
-  for (const [mode, ...cells] of table) console.log(mode.padEnd(40) + cells.map((cell) => cell.padStart(34)).join(''));
-}
+if (!values.patches) await measurePolicies();
+if (values.patches || (values.peers && !values.floor)) await measurePatches();
 
-if (values.write && !values.floor) {
+async function measurePolicies() {
+  const peers = values.peers ? await buildPeers(programs, console.error) : [];
+  // Peers get what validates in the one webhook with `failurePolicy: Fail`. Kyverno does not report violations of `resource-limits`.
+  const notForPeers = /^kind: Mutating|^ {2}(failurePolicy: Ignore|name: resource-limits)/m;
+  const forPods = shippedForPods((text) => !(values.peers && notForPeers.test(text)));
+  const policies = mutations > 0 ? ['image-digests'] : sized(forPods, ['image-digests', 'default-resource-requests']);
+
+  const figures = await measure({ policies, mutations, peers, isFloorOnly: values.floor });
+  const { note, added, ratios } = report(figures, `${policies.length + mutations} policies`);
+  if (!values.write || values.floor) return;
+
   if (values.peers) {
     writeTable('bench:peers', added, note);
     writeTable('bench:ratios', ratios);
@@ -78,4 +60,51 @@ if (values.write && !values.floor) {
   } else if (mutations > 0) {
     writeTable('bench:mutations', added, note);
   }
+}
+
+async function measurePatches() {
+  const mutatingPeers = PEERS.filter(({ mutating }) => mutating);
+  const peers = values.peers ? await buildPeers(programs, console.error, mutatingPeers) : [];
+
+  const figures = await measure({ patches: true, policies: [], mutations: 0, peers, isFloorOnly: false });
+  const { note, added, ratios } = report(figures, 'Five mutations', peers[0]?.name);
+  if (!values.write || peers.length === 0) return;
+
+  writeTable('bench:patches', added, note);
+  writeTable('bench:patch-ratios', ratios);
+}
+
+async function measure(options) {
+  const figures = await measureCluster(programs, {
+    ...options,
+    platforms: values.platforms,
+    distances: values.distances.split(',').filter(Boolean).map(Number),
+    rounds: Number(values.rounds),
+    requests: Number(values.requests),
+    progress: (text) => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`),
+  });
+  if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
+
+  if (figures.some(({ mode, calls }) => mode === tables.FALSE_CONDITIONS && calls > 0))
+    throw new Error('the floor has called a webhook');
+  return figures;
+}
+
+/** Prints the tables of a run, and returns them. The ratios are to `peer`, or else to native policies. */
+function report(figures, subject, peer) {
+  const base = figures.find(({ mode }) => mode === tables.NO_POLICIES);
+  const note = [
+    `${subject}, medians of ${values.rounds} rounds of ${values.requests} Pods, load average ${loadavg()[1].toFixed(1)}.`,
+    `Without policies a small Pod takes ${base.latency.toFixed(1)} ms.`,
+  ].join(' ');
+  const added = tables.addedTimesTable(figures, noiseMs);
+  const ratios = tables.ratiosTable(figures, noiseMs, peer);
+
+  console.log(note);
+  for (const table of [added, ratios]) {
+    console.log();
+    for (const [mode, ...cells] of table)
+      console.log(mode.padEnd(40) + cells.map((cell) => cell.padStart(34)).join(''));
+  }
+  return { note, added, ratios };
 }

@@ -8,6 +8,7 @@ import type { Manifest } from '#compiler/manifest';
 import { type RoutingOptions, type WebhookConfiguration, webhookConfigurations } from '#compiler/webhook';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
+import { canonicalJson } from '#runtime/bundle';
 import { FALSE_CONDITIONS, type Figures, hostModes, NATIVE, NO_POLICIES } from '../../scripts/bench/cluster-tables.ts';
 import { type Cluster, startCluster } from '../cluster/harness/cluster.ts';
 import { type Client, connect } from '../compiler/webhook/api-client.ts';
@@ -16,7 +17,8 @@ import { EMPTY_WARNING } from './empty/answer.mjs';
 import { cpuTime, median, totalCpuTime } from './measuring.ts';
 import { orderedMutations } from './ordered-mutations.ts';
 import type { Peer } from './peers.ts';
-import { portable, startPeer } from './run-peers.ts';
+import { PATCH_TEXTS, podPatches, UNPATCHED_POD } from './pod-patches.ts';
+import { addMutations, portable, startPeer } from './run-peers.ts';
 import { sized } from './size.ts';
 import { atDistance, HOST_NAMES, type Host, startEmpty, startPostern, type Webhook } from './webhooks.ts';
 
@@ -25,6 +27,8 @@ export interface Options {
   readonly policies: readonly string[];
   /** How many `orderedMutations` are added. With any, the webhooks have `mutateFirst`, and only the small Pod is sent. */
   readonly mutations: number;
+  /** Replaces all policies by `podPatches`, and sends only the Pod that needs them. Each peer must have `mutating`. */
+  readonly patches?: boolean;
   /** Others to compare with. Then all policies must be such that they can run them, and that `BAD` breaks. */
   readonly peers: readonly Peer[];
   /** Whether to add the Worker and the Lambda handler, each with an empty handler on its host. */
@@ -78,6 +82,9 @@ const KINDS: Readonly<Record<string, object>> = {
   'needs a patch': podOf({ ...CONTAINER, securityContext: { readOnlyRootFilesystem: true } }),
   violator: podOf({ ...CONTAINER, image: 'registry.example.com/web:1' }),
 };
+const NEEDS_PATCHES = 'needs five patches';
+const bodyOf = (pod: string): object => (pod === NEEDS_PATCHES ? UNPATCHED_POD : KINDS[pod]);
+
 /** It breaks each validating policy. */
 const BAD = {
   metadata: { name: 'bad' },
@@ -104,17 +111,18 @@ const BAD = {
 export async function measureCluster(programs: string, options: Options): Promise<readonly Figures[]> {
   const cluster = await startCluster(programs);
   const client = connect({ url: cluster.url, token: 'admin' });
-  const written = [...shippedDocuments(options.policies), ...orderedMutations(options.mutations)];
+  const { patches = false } = options;
+  const written = patches ? podPatches() : [...shippedDocuments(options.policies), ...orderedMutations(options.mutations)];
   const documents = options.peers.length === 0 ? written : portable(written);
   const { compiled } = compilePolicies(documents);
   if (!compiled) throw new Error('the policies do not compile');
-  const mutateFirst = options.mutations > 0;
+  const mutateFirst = options.mutations > 0 || patches;
   const configurations = (target: Webhook, failMode: FailMode): readonly WebhookConfiguration[] =>
     configurationsFor(compiled, target, { ...failMode, mutateFirst });
   const calling = (mode: string, target: Webhook, failMode: FailMode = FAIL_CLOSED): Setting =>
     webhook(client, mode, target.pids, configurations(target, failMode));
   const pods = options.isFloorOnly || mutateFirst ? ['small'] : Object.keys(KINDS);
-  const kinds = pods.filter((name) => compiled.mutating.length > 0 || name !== 'needs a patch');
+  const kinds = patches ? [NEEDS_PATCHES] : pods.filter((name) => compiled.mutating.length > 0 || name !== 'needs a patch');
   const apiServer = cluster.processes['kube-apiserver'] ?? 0;
   const started: Pick<Webhook, 'stop'>[] = [cluster];
   try {
@@ -129,7 +137,8 @@ export async function measureCluster(programs: string, options: Options): Promis
       const [empty, postern] = [await startEmpty(host), await startPostern(host, compiled)];
       started.push(empty, postern);
       settings.push(
-        { ...calling(names.empty, empty), isFloor: true },
+        // The empty handler patches nothing, so a webhook that fails closed would be called after it.
+        { ...calling(names.empty, empty, patches ? {} : FAIL_CLOSED), isFloor: true },
         calling(names.unfiltered, postern),
         calling(names.prefilter, postern, PREFILTER),
       );
@@ -158,10 +167,15 @@ export async function measureCluster(programs: string, options: Options): Promis
     for (const peer of options.peers) {
       options.progress(`starting ${peer.name}`);
       const configuration = await startPeer(peer, cluster, client, policies);
-      settings.push(webhook(client, peer.name, () => [cluster.processes[peer.program]], [configuration]));
+      const mutations = documents.filter(({ kind }) => kind === 'MutatingAdmissionPolicy');
+      const configurations = patches
+        ? [await addMutations(peer, client, configuration, mutations), ...withFalseConditions([configuration])]
+        : [configuration];
+      settings.push(webhook(client, peer.name, () => [cluster.processes[peer.program]], configurations));
     }
     const engines = settings.filter(({ isFloor }) => !isFloor);
     if (options.peers.length > 0) await compareDecisions(client, engines, policies.length);
+    if (patches) await compareStoredPods(client, engines);
 
     const floorModes = [NO_POLICIES, FALSE_CONDITIONS, hostModes(HOST_NAMES.node).prefilter];
     const modes = settings
@@ -176,7 +190,7 @@ export async function measureCluster(programs: string, options: Options): Promis
         const pause = await untilWarned(client, mode !== NO_POLICIES);
 
         const [pid] = pids();
-        if (pid && !warm.has(pid) && !options.isFloorOnly) await warmUp(client, pids);
+        if (pid && !warm.has(pid) && !options.isFloorOnly) await warmUp(client, patches ? NEEDS_PATCHES : 'violator', pids);
         else await send(client, 'small', sized(5, 1) * IN_FLIGHT, IN_FLIGHT);
         warm.add(pid);
 
@@ -205,13 +219,13 @@ interface Setting {
 const NO_PROCESSES = (): readonly number[] => [];
 
 /**
- * Sends violators, which pass a prefilter, until each process of a webhook is warm. The requests in flight rise one by
+ * Sends a Pod that passes a prefilter until each process of a webhook is warm. The requests in flight rise one by
  * one: Lambda starts an instance for each, and on a busy machine eight starts at once exceed the webhook's timeout.
  */
-async function warmUp(client: Client, pids: Webhook['pids']): Promise<void> {
-  for (let inFlight = 1; inFlight <= IN_FLIGHT; inFlight++) await send(client, 'violator', 10 * inFlight, inFlight);
+async function warmUp(client: Client, pod: string, pids: Webhook['pids']): Promise<void> {
+  for (let inFlight = 1; inFlight <= IN_FLIGHT; inFlight++) await send(client, pod, 10 * inFlight, inFlight);
 
-  await send(client, 'violator', WARM_UP * pids().length, IN_FLIGHT);
+  await send(client, pod, WARM_UP * pids().length, IN_FLIGHT);
 }
 
 /** The defaults of `sync` and of `connect`. */
@@ -324,6 +338,26 @@ async function compareDecisions(client: Client, settings: readonly Setting[], po
   }
 }
 
+/** Fails unless all programs store the same Pod, with each patch. */
+async function compareStoredPods(client: Client, settings: readonly Setting[]): Promise<void> {
+  let expected: string | undefined;
+  for (const { mode, start, end } of settings) {
+    await start();
+    await untilWarned(client, true);
+    const { status, text } = await client.send('POST', PODS, UNPATCHED_POD);
+    if (status !== 201) throw new Error(`${mode} refuses the Pod: ${text}`);
+
+    const { metadata, spec } = JSON.parse(text);
+    const stored = canonicalJson({ labels: metadata.labels, annotations: metadata.annotations ?? {}, spec });
+    expected ??= stored;
+    if (stored !== expected || !PATCH_TEXTS.every((patch) => stored.includes(patch)))
+      throw new Error(`${mode} does not store the Pod with all patches, as the others do:\n${stored}\n${expected}`);
+
+    await end();
+    await untilWarned(client, false);
+  }
+}
+
 type Run = Omit<Figures, 'mode'>;
 
 async function measure(
@@ -363,7 +397,7 @@ async function send(client: Client, pod: string, requests: number, inFlight: num
   const lane = async (): Promise<void> => {
     while (left-- > 0) {
       const started = performance.now();
-      const { status, text, warnings } = await client.send('POST', PODS, KINDS[pod]);
+      const { status, text, warnings } = await client.send('POST', PODS, bodyOf(pod));
       times.push(performance.now() - started);
       if (status !== 201) throw new Error(text);
       if (pod !== 'violator' && warnings.some((warning) => warning !== EMPTY_WARNING))

@@ -18,6 +18,8 @@ export interface Peer extends ModuleProgram {
   convert(policy: Pick<Manifest, 'name' | 'object'>): readonly (readonly [path: string, object: object])[];
   /** The path for reviews by these policies. */
   reviews(policies: readonly string[]): string;
+  /** The same two for MutatingAdmissionPolicies, if it runs their CEL. */
+  readonly mutating?: Pick<Peer, 'convert' | 'reviews'>;
 }
 
 export const PEERS: readonly Peer[] = [
@@ -80,6 +82,20 @@ export const PEERS: readonly Peer[] = [
       ],
     ],
     reviews: (policies) => `/vpol/${policies.join('/')}`,
+    mutating: {
+      convert: ({ name, object }) => [
+        [
+          'apis/policies.kyverno.io/v1/mutatingpolicies',
+          {
+            apiVersion: 'policies.kyverno.io/v1',
+            kind: 'MutatingPolicy',
+            metadata: { name },
+            spec: { ...(object['spec'] as object), autogen: { podControllers: { controllers: [] } } },
+          },
+        ],
+      ],
+      reviews: (policies) => `/mpol/${policies.join('/')}`,
+    },
   },
   {
     name: 'Gatekeeper 3.23.1',

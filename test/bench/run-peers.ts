@@ -82,3 +82,18 @@ export async function startPeer(
     ],
   };
 }
+
+/** Gives a running peer mutations. Resolves to a configuration like `validating`, which sends each new Pod to all of them once. */
+export async function addMutations(
+  { mutating }: Peer,
+  client: Client,
+  validating: WebhookConfiguration,
+  policies: readonly Manifest[],
+): Promise<WebhookConfiguration> {
+  for (const [path, object] of policies.flatMap(mutating.convert)) await client.create(path, object);
+
+  const [webhook] = validating.webhooks;
+  const url = new URL(mutating.reviews(policies.map(({ name }) => name)), webhook.clientConfig.url).href;
+  const webhooks = [{ ...webhook, clientConfig: { ...webhook.clientConfig, url } }];
+  return { ...validating, kind: 'MutatingWebhookConfiguration', webhooks };
+}
