@@ -62,7 +62,7 @@ it('an unknown option of a look-up by value is an error', async () => {
 
 it('too many look-ups, and too many objects, are refused', async () => {
   const compiled = compile(policy('p', `lists.range(49).all(i, ${get('string(i)', 'Find')} == null)`));
-  expect(await decided(compiled, { facts: 1, params: { 'v1/ConfigMap': [] } })).toMatchObject({ isExcessive: true });
+  expect(await decided(compiled, { facts: 1, params: { 'v1/ConfigMap': [] } })).toMatchObject({ cause: 'excessive' });
   expect(() =>
     Array(20_001)
       .fill(STORED[0])
@@ -84,13 +84,13 @@ it('a snapshot says which look-ups do not fit, and what needs them is denied', a
     );
   const reads = (resource) => `resource.List('v1', '${resource}', '').items.all(c, c.?data.k.hasValue())`;
   expect(await verdictOf(reads('configmaps'), async () => large(11))).toMatchObject({ allowed: true, failures: [] });
-  expect(await verdictOf(reads('configmaps'), async () => large(12))).toMatchObject({ isExcessive: true });
+  expect(await verdictOf(reads('configmaps'), async () => large(12))).toMatchObject({ cause: 'excessive' });
   const both = async ({ resource }) => large(resource === 'configmaps' ? 5 : 8);
   expect(await verdictOf(`${reads('configmaps')} || ${reads('pods')}`, both)).toMatchObject({
     allowed: true,
     failures: [expect.stringContaining('pods is too large')],
   });
-  expect(await verdictOf(`${reads('configmaps')} && ${reads('pods')}`, both)).toMatchObject({ isExcessive: true });
+  expect(await verdictOf(`${reads('configmaps')} && ${reads('pods')}`, both)).toMatchObject({ cause: 'excessive' });
 });
 
 it.each([

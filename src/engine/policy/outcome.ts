@@ -89,12 +89,14 @@ export interface DecisionRecord {
 export interface Undecided {
   readonly kind: 'undecided';
   readonly message: string;
-  /** Whether the request is the reason: it is larger or more complex than anything that can be decided. */
-  readonly isExcessive?: true;
-  /** Whether the source of a fact has a certificate that is not trusted. Like an excessive request, this is denied under any fail mode. */
-  readonly isUntrusted?: true;
-  /** Whether a user can cause the lack of the fact. That is not an outage, so this too is denied under any fail mode. */
-  readonly isDenied?: true;
+  /**
+   * Set if the cause is no outage, so that the request is denied under any fail mode:
+   *
+   * - `excessive`: the request is larger or more complex than anything that can be decided.
+   * - `untrusted`: the source of a fact has a certificate that is not trusted.
+   * - `caused-by-user`: a user can cause the lack of the fact.
+   */
+  readonly cause?: 'excessive' | 'untrusted' | 'caused-by-user';
   /** The bindings that could not be decided, in order. */
   readonly skipped?: readonly Skipped[];
   /** What the other bindings decide. It always allows the request; only a webhook that fails open may answer with it. */

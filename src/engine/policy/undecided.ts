@@ -13,18 +13,16 @@ export function unlessSkipped(outcome: Outcome, skipped: readonly Skipped[]): Ou
   const [first] = skipped;
   if (!first) return outcome;
   const answer = undecided(first.cause, skipped);
-  return outcome.verdict.allowed && !answer.isExcessive && !answer.isUntrusted
-    ? { ...answer, partial: outcome }
-    : answer;
+  return outcome.verdict.allowed && !answer.cause ? { ...answer, partial: outcome } : answer;
 }
 
 /** A limit that the request exceeds comes before any other cause: such a request is denied. */
 export function undecided(cause: Error, skipped: readonly Skipped[]): Undecided {
   const causes = [cause, ...skipped.map((one) => one.cause)];
   const limit = causes.find((one) => one instanceof OutOfWork && !(one instanceof OutOfTime));
-  if (limit) return { kind: 'undecided', message: limit.message, isExcessive: true };
+  if (limit) return { kind: 'undecided', message: limit.message, cause: 'excessive' };
   const untrusted = causes.find((one) => one instanceof UntrustedSource);
-  if (untrusted) return { kind: 'undecided', message: untrusted.message, isUntrusted: true };
+  if (untrusted) return { kind: 'undecided', message: untrusted.message, cause: 'untrusted' };
   return { kind: 'undecided', message: cause.message, ...(skipped.length > 0 ? { skipped } : {}) };
 }
 

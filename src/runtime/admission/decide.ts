@@ -76,7 +76,7 @@ export async function decide(question: EvaluationInput): Promise<FinalOutcome | 
         return {
           kind: 'undecided',
           message: `the policies still ask about images after ${MAX_ROUNDS} rounds`,
-          isExcessive: true,
+          cause: 'excessive',
         };
       const message = `the policies still need ${describeNeeds(answer)} after ${MAX_ROUNDS} rounds`;
       return { kind: 'undecided', message };
@@ -92,7 +92,7 @@ export async function decide(question: EvaluationInput): Promise<FinalOutcome | 
 /** Whether the response is a denial under any fail mode. */
 export function isDenial(result: FinalOutcome | Undecided): boolean {
   if (result.kind === 'decided') return !result.outcome.verdict.allowed;
-  return Boolean(result.isExcessive || result.isUntrusted || result.isDenied);
+  return result.cause !== undefined;
 }
 
 /**

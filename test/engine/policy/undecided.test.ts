@@ -162,7 +162,7 @@ describe('an object that nests too deeply', () => {
   const TOO_DEEP = {
     kind: 'undecided',
     message: `an object nests more than ${MAX_NESTING} levels deep`,
-    isExcessive: true,
+    cause: 'excessive',
   };
   const sent = request(nested(MAX_NESTING + 1));
 

@@ -233,7 +233,7 @@ describe('is undecided', () => {
     expect(answerTo(row)).toMatchObject({
       kind: 'undecided',
       message: expect.stringMatching(/more computing|500 digits/),
-      isExcessive: true,
+      cause: 'excessive',
     });
   });
 });

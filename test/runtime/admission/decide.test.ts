@@ -34,7 +34,7 @@ it.each([
   {
     name: 'never stops asking about images',
     answers: [{ ...NEEDS, images: [] }],
-    result: { kind: 'undecided', message: 'the policies still ask about images after 64 rounds', isExcessive: true },
+    result: { kind: 'undecided', message: 'the policies still ask about images after 64 rounds', cause: 'excessive' },
   },
 ])('a decision ends, and keeps a denial, if the engine $name', async ({ answers, result }) => {
   expect(await decideByAnswers(answers)).toEqual(result);
@@ -107,9 +107,9 @@ it('the engine gets the facts at hand, the carried answers, and the images of th
 
 it.each([
   [{}, false],
-  [{ isExcessive: true }, true],
-  [{ isUntrusted: true }, true],
-  [{ isDenied: true }, true],
+  [{ cause: 'excessive' }, true],
+  [{ cause: 'untrusted' }, true],
+  [{ cause: 'caused-by-user' }, true],
 ])('an undecided result with %j is a denial: %s', (cause, expected) => {
   expect(isDenial({ kind: 'undecided', message: 'why', ...cause })).toBe(expected);
 });

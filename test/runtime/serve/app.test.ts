@@ -293,7 +293,7 @@ describe('requests that are too much', () => {
     [
       'too complex for the policies',
       review(),
-      { admit: () => ({ kind: 'undecided', message: 'more than one request may take', isExcessive: true }) },
+      { admit: () => ({ kind: 'undecided', message: 'more than one request may take', cause: 'excessive' }) },
     ],
   ];
 

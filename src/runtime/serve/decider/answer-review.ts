@@ -118,12 +118,11 @@ function encodeAnswer(input: AnswerInput, review: Review, decided: FinalOutcome 
   if (decided.kind === 'undecided') {
     if (!isDenial(decided)) return answerUndecided(input, review, decided, subject);
 
-    // Three causes deny under any fail mode: a request that is too large or complex (`isExcessive`), a source of facts
-    // with an untrusted certificate (`isUntrusted`), and a lack of a fact that a user can cause (`isDenied`). Only with
-    // the last does the user also get the warnings of the other policies.
+    // This is denied under any fail mode. Only a user who has caused it also gets the warnings of the other policies.
+    const { cause, message, partial } = decided;
     const head = { apiVersion: review.apiVersion, uid: review.request.uid };
-    const rejection = reject(decided.isExcessive ? 413 : 403, decided.message);
-    const warnings = decided.isDenied && decided.partial ? quietWarnings(sortedWarnings(decided.partial)) : undefined;
+    const rejection = reject(cause === 'excessive' ? 413 : 403, message);
+    const warnings = cause === 'caused-by-user' && partial ? quietWarnings(sortedWarnings(partial)) : undefined;
     return {
       kind: 'refused',
       findings: NO_FINDINGS,

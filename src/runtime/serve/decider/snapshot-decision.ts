@@ -162,6 +162,6 @@ function namespaceDenial({ request }: EvaluationInput, { policy }: Skipped): Und
   return {
     kind: 'undecided',
     message: `${cause}: try again, or ask \`postern status\` about the sender`,
-    isDenied: true,
+    cause: 'caused-by-user',
   };
 }

@@ -24,5 +24,5 @@ export const decideInTrial: typeof decideBySnapshot = async (question, stored, w
   if (!strict) return { ...decision, result: { ...result, skipped } };
 
   const message = `policy '${strict.policy}' cannot be decided: ${strict.cause.message}`;
-  return { ...decision, result: { ...result, message, isDenied: true } };
+  return { ...decision, result: { ...result, message, cause: 'caused-by-user' } };
 };

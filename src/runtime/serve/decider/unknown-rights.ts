@@ -66,7 +66,7 @@ function fallbackResult(result: DecisionResult, cause: string, denies: (binding:
   if (!denying) return result;
 
   const message = `policy '${denying.policy}' cannot be decided: ${cause}`;
-  return { ...result, kind: 'undecided', message, isDenied: true };
+  return { ...result, kind: 'undecided', message, cause: 'caused-by-user' };
 }
 
 /** Returns two copies of the known answers: one that refuses the right, and then one that grants it. */

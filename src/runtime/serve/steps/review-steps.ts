@@ -1,5 +1,5 @@
 /**
- * Runs the steps of one review, for `http/review-route.ts`. `answerPlainly` has them from top to bottom.
+ * Runs the steps of one review, for `http/review-route.ts`. `answerInSteps` has them from top to bottom.
  *
  * On an HTTP error, a webhook that fails open admits the request. So what a user can cause is answered with a denial:
  * a body that is too large (`review-body.ts`), or too many large ones at once (`shed.ts`).
@@ -9,8 +9,8 @@ import type { Instance } from '../instance.ts';
 import { createAuthenticator } from './authenticate.ts';
 import { createBodyMemory } from './body-memory.ts';
 import { answerForError } from './caught-error.ts';
-import { findRevision } from './find-revision.ts';
-import { answerWithHeadStart, revisionForHeadStart } from './head-start.ts';
+import { findRevision, type NoRevision, type Revision } from './find-revision.ts';
+import { afterHeadStart, beginHeadStart, revisionForHeadStart } from './head-start.ts';
 import { reachVerdict } from './reach-verdict.ts';
 import { readReviewBody } from './review-body.ts';
 import { taskWithBody } from './review-task.ts';
@@ -29,28 +29,23 @@ export function reviewSteps(instance: Instance): ReviewSteps {
     memory: createBodyMemory(instance),
   };
 
-  const answer: ReviewSteps = async (review, inBackground) => {
-    const held = instance.clusters.isDue(review.cluster) ? await revisionForHeadStart(parts, review) : undefined;
-    return held ? answerWithHeadStart(parts, review, held, inBackground) : answerPlainly(parts, review, inBackground);
-  };
-
   return (review, inBackground) =>
-    parts.memory.counting(review, () => answer(review, inBackground).catch((error) => answerForError(instance, error)));
+    parts.memory.counting(review, () =>
+      answerInSteps(parts, review, inBackground).catch((error) => answerForError(instance, error)),
+    );
 }
 
-/** Answers a review one step after the other. `head-start.ts` has the same steps, and lets some of them overlap. */
-async function answerPlainly(
-  { instance, authenticator, memory }: StepParts,
-  review: WebhookCall,
-  inBackground: InBackground,
-): Promise<ReviewResult> {
-  // 1. Authenticate the caller. Nothing of the body is read before that.
-  const refusal = await authenticator.authenticate(review);
-  if (refusal) return errorAnswer(refusal);
+/** With a head start (`head-start.ts`), step 3 does not wait for the first two. They can still end the review. */
+async function answerInSteps(parts: StepParts, review: WebhookCall, inBackground: InBackground): Promise<ReviewResult> {
+  const { instance, memory } = parts;
+  const held = instance.clusters.isDue(review.cluster) ? await revisionForHeadStart(parts, review) : undefined;
 
-  // 2. Find the revision of the policies that answers the caller's webhooks.
-  const revision = await findRevision(instance, review);
-  if (revision.kind !== 'revision') return revision;
+  // 1. Authenticate the caller. 2. Find the revision of the policies that answers the caller's webhooks.
+  const finding = authenticateAndFind(parts, review).catch((error) => answerForError(instance, error));
+
+  // No body is read for a caller whom neither the held revision nor the store accepts.
+  const accepted = held ?? (await finding);
+  if (accepted.kind !== 'revision') return accepted;
 
   const outcome = await memory.reserving(review, async () => {
     // 3. Read the body.
@@ -58,11 +53,27 @@ async function answerPlainly(
     if (body.kind !== 'text') return body;
 
     // 4. Decide.
-    const task = taskWithBody(instance, review, revision, body.text);
-    return reachVerdict(instance, review, { revision, task, inBackground });
+    const headStart = held && beginHeadStart(instance.decider, taskWithBody(instance, review, held, body.text));
+    const revision = await finding;
+    if (revision.kind !== 'revision') return revision;
+
+    const task = taskWithBody(instance, review, revision, body.text, headStart?.task.images);
+    const early = headStart && (await afterHeadStart(instance, review, headStart, task));
+    return reachVerdict(instance, review, { revision, task, inBackground, ...early });
   });
 
   // 5. Respond. A review that found no memory or no time is denied, so that its client retries.
+  const revision = await finding;
+  if (revision.kind !== 'revision') return revision;
+
   const answer = await shedIfUnfinished(instance, review, revision, outcome);
   return { served: revision.served, ...answer };
+}
+
+async function authenticateAndFind(
+  { instance, authenticator }: StepParts,
+  review: WebhookCall,
+): Promise<Revision | NoRevision> {
+  const refusal = await authenticator.authenticate(review);
+  return refusal ? errorAnswer(refusal) : findRevision(instance, review);
 }

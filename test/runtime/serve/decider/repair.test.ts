@@ -140,7 +140,7 @@ it('an undecided repair is admitted with a warning', () => {
 
 it.each([
   { name: 'a verdict', result: { kind: 'decided', outcome: partial } },
-  { name: 'a denial for a lack of facts', result: { kind: 'undecided', isDenied: true, partial } },
+  { name: 'a denial for a lack of facts', result: { kind: 'undecided', cause: 'caused-by-user', partial } },
   { name: 'a decision that has run out of time', result: { kind: 'undecided' } },
 ])('$name stands, also for a repair', ({ result }) => {
   expect(admitUndecided(result)).toBe(result);
