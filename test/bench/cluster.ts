@@ -112,7 +112,9 @@ export async function measureCluster(programs: string, options: Options): Promis
   const cluster = await startCluster(programs);
   const client = connect({ url: cluster.url, token: 'admin' });
   const { patches = false } = options;
-  const written = patches ? podPatches() : [...shippedDocuments(options.policies), ...orderedMutations(options.mutations)];
+  const written = patches
+    ? podPatches()
+    : [...shippedDocuments(options.policies), ...orderedMutations(options.mutations)];
   const documents = options.peers.length === 0 ? written : portable(written);
   const { compiled } = compilePolicies(documents);
   if (!compiled) throw new Error('the policies do not compile');
@@ -122,7 +124,9 @@ export async function measureCluster(programs: string, options: Options): Promis
   const calling = (mode: string, target: Webhook, failMode: FailMode = FAIL_CLOSED): Setting =>
     webhook(client, mode, target.pids, configurations(target, failMode));
   const pods = options.isFloorOnly || mutateFirst ? ['small'] : Object.keys(KINDS);
-  const kinds = patches ? [NEEDS_PATCHES] : pods.filter((name) => compiled.mutating.length > 0 || name !== 'needs a patch');
+  const kinds = patches
+    ? [NEEDS_PATCHES]
+    : pods.filter((name) => compiled.mutating.length > 0 || name !== 'needs a patch');
   const apiServer = cluster.processes['kube-apiserver'] ?? 0;
   const started: Pick<Webhook, 'stop'>[] = [cluster];
   try {
@@ -190,7 +194,8 @@ export async function measureCluster(programs: string, options: Options): Promis
         const pause = await untilWarned(client, mode !== NO_POLICIES);
 
         const [pid] = pids();
-        if (pid && !warm.has(pid) && !options.isFloorOnly) await warmUp(client, patches ? NEEDS_PATCHES : 'violator', pids);
+        if (pid && !warm.has(pid) && !options.isFloorOnly)
+          await warmUp(client, patches ? NEEDS_PATCHES : 'violator', pids);
         else await send(client, 'small', sized(5, 1) * IN_FLIGHT, IN_FLIGHT);
         warm.add(pid);
 

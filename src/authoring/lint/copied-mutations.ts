@@ -6,7 +6,14 @@
  */
 import { type CopyingCluster, whyNoMutatingCopy, withInlineParams } from '#compiler/native';
 import { type CopiedMutation, canAnyTwoMeet, findSelectingByLabelOf, listPredecessors } from '#compiler/webhook';
-import { bundledParams, type CompiledMutatingPolicy, type CompiledPolicies, expressionsOf, type PatchResult, callsFunction } from '#engine/policy';
+import {
+  bundledParams,
+  type CompiledMutatingPolicy,
+  type CompiledPolicies,
+  callsFunction,
+  expressionsOf,
+  type PatchResult,
+} from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { createMutationTrials, type MutationTrials } from './mutation-trials.ts';
 import { worstOf } from './patch-trial.ts';

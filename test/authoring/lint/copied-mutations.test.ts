@@ -139,7 +139,10 @@ describe('beside another mutation', () => {
 
   it('it overtakes one without a copy if the function then makes the same object', () => {
     const follower = defaulting('b', { when: `!(${lacks('a')}) && ${lacks('b')}` });
-    expect(choose([defaulting('a', { annotations: {} }), follower], {}, B_IS_TESTED)).toMatchObject({ copied: ['b'], leftOut: [] });
+    expect(choose([defaulting('a', { annotations: {} }), follower], {}, B_IS_TESTED)).toMatchObject({
+      copied: ['b'],
+      leftOut: [],
+    });
   });
 
   it('it may run before a later one without a copy', () => {
@@ -186,7 +189,11 @@ describe('beside another mutation', () => {
 
   it('it gets one if both orders end alike, even if one of them needs a call for that', () => {
     const follower = defaulting('b', { when: `!(${lacks('a')}) && ${lacks('b')}` });
-    expect(choose([defaulting('a'), follower], {}, B_IS_TESTED)).toEqual({ copied: ['a', 'b'], saves: [true, false], leftOut: [] });
+    expect(choose([defaulting('a'), follower], {}, B_IS_TESTED)).toEqual({
+      copied: ['a', 'b'],
+      saves: [true, false],
+      leftOut: [],
+    });
   });
 });
 

@@ -147,9 +147,10 @@ it.for(SEEDS)('the random set %i gives the Pods of the last release', async (see
     if (!mayLosePatch && !alwaysCallsGuard)
       expect(results['now up'].calls, where).toBeLessThanOrEqual(results['old up'].calls);
 
-    // With stale facts, that release also refuses a Pod that needs only another `Fail` mutation.
+    // With stale facts, a call that fails closed refuses a Pod even if it needs only another of its mutations.
     if (hasStrictFact(stored('now up'), compiled)) expect(stored('now stale'), where).toBeUndefined();
-    if (stored('old stale') || stored('now stale')) expect(stored('now stale'), where).toEqual(stored('now up'));
+    const mustBeAdmitted = stored('old stale') && !alwaysCallsGuard;
+    if (mustBeAdmitted || stored('now stale')) expect(stored('now stale'), where).toEqual(stored('now up'));
   };
   await Promise.all(PODS.map(compare));
 });

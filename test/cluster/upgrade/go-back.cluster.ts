@@ -122,7 +122,8 @@ it(`from this tree to ${LAST_RELEASE.version}`, async ({ skip }) => {
   };
   const expectVerdicts = (step) =>
     soon(async () => expect(await Promise.all(NAMES.map((name) => verdict(api, name))), step).toEqual(VERDICTS));
-  const hasGuard = async () => (await prod.kubectl(['get', 'mutatingwebhookconfigurations', '-o', 'json'])).includes('guarded');
+  const hasGuard = async () =>
+    (await prod.kubectl(['get', 'mutatingwebhookconfigurations', '-o', 'json'])).includes('guarded');
   const expectEnforcing = (command) =>
     soon(async () => expect(await withoutCluster(`${command} status`)).toContain('enforcing'));
 

@@ -67,9 +67,9 @@ it('mutations share a call once the copy has reported that it can answer one, wh
     mutation(failurePolicy.toLowerCase(), "'x'", { spec: { failurePolicy, reinvocationPolicy: 'IfNeeded' } }),
   );
   const syncAndLook = async () => {
-    const { clusters, failure } = await sync([...MAPS, ...mixed]);
+    const { diagnostics, failure } = await sync([...MAPS, ...mixed]);
     const isShared = JSON.stringify([...prod.objects.values()]).includes('.guarded');
-    return { failure, isShared, warns: clusters[0].diagnostics.some(({ code }) => code === 'separate-calls') };
+    return { failure, isShared, warns: diagnostics.some(({ code }) => code === 'separate-calls') };
   };
   expect(await syncAndLook()).toEqual({ isShared: false, warns: true });
 
