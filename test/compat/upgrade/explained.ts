@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { VERSION } from './release.ts';
 
 /** Each is `[differences, words of their entry]`. */
-const EXPLANATIONS = [];
+const EXPLANATIONS = [[/inputs\.allow-deletion\.type: none -> /, 'takes the inputs `republish` and `allow-deletion`']];
 
 /** The notes of each release after the judging one. */
 const [NOTES] = readFileSync('CHANGELOG.md', 'utf8').split(`\n## ${VERSION} `);
