@@ -66,16 +66,18 @@ it('mutations share a call once the copy has reported that it can answer one, wh
   const mixed = ['Fail', 'Ignore'].map((failurePolicy) =>
     mutation(failurePolicy.toLowerCase(), "'x'", { spec: { failurePolicy, reinvocationPolicy: 'IfNeeded' } }),
   );
-  const syncAndLook = async () => {
-    const { diagnostics, failure } = await sync([...MAPS, ...mixed]);
+  const syncAfterReport = async (server) => {
+    await fleet.reportFormats({ server });
+    const { diagnostics } = await sync([...MAPS, ...mixed]);
     const isShared = JSON.stringify([...prod.objects.values()]).includes('.guarded');
-    return { failure, isShared, warns: diagnostics.some(({ code }) => code === 'separate-calls') };
+    return { isShared, warning: diagnostics.find(({ code }) => code === 'separate-calls')?.message };
   };
-  expect(await syncAndLook()).toEqual({ isShared: false, warns: true });
-
+  await sync();
   await startCopy();
-  for (let stage = 0; stage < 3; stage++) await syncAndLook();
-  expect([address(), await syncAndLook()]).toEqual([COPY, { isShared: true, warns: false }]);
+  await sync();
+
+  expect(await syncAfterReport(11)).toEqual({ isShared: false, warning: expect.stringContaining('copy is too old') });
+  expect(await syncAfterReport(12)).toEqual({ isShared: true });
 });
 
 describe('a change', () => {
