@@ -200,7 +200,13 @@ const DOCUMENTS = {
     patterns: /name$|namespaces|containers/,
   },
   'an Exception from a mutation': {
-    clean: own('Exception', { mutations: ['defaults'], reason: 'r', owner: 'o', expires: '2099-01-01' }),
+    clean: own('Exception', {
+      mutations: ['defaults'],
+      namespaces: ['*'],
+      reason: 'r',
+      owner: 'o',
+      expires: '2099-01-01',
+    }),
     read: among(...mutation('defaults')),
     only: /^spec$|mutations/,
   },
@@ -473,7 +479,7 @@ it.each([
   [{ objects: [{ kind: 'Sts', name: 'a' }] }, 'no known kind'],
   [{ objects: [{ kind: 'Service', name: 'a' }] }, 'match no Service'],
   [{ objects: [{ kind: 'ClusterRole', name: 'a' }] }, 'in no namespace'],
-  [{ objects: [{ kind: 'Workflow', name: 'a' }], namespaces: undefined }, 'only in the namespaces'],
+  [{ objects: [{ kind: 'Workflow', name: 'a' }], namespaces: ['*'] }, 'only in the namespaces'],
   [{ namespace: ['shop'] }, 'did you mean `namespaces`'],
 ])('an exception with %j is reported', (spec, message) => {
   expect(() => DOCUMENTS.Exception.read(textOf({ ...EXCEPTION, spec: { ...EXCEPTION.spec, ...spec } }))).toThrow(

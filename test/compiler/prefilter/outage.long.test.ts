@@ -61,6 +61,8 @@ describe('exceptions', () => {
     });
   const many = (nameOf) => Array.from({ length: 2_000 }, (_, index) => forWorkload(index, nameOf?.(index)));
 
+  const UNPRIVILEGED = 'object.spec.containers.all(c, !c.?securityContext.?privileged.orValue(false))';
+
   it('2,000 hold exactly', () => {
     const judge = judgeOf(compile([...baseline, ...many()]));
     expect([judge.diagnostics, judge.outage.widened]).toEqual([[], undefined]);
@@ -89,7 +91,7 @@ describe('exceptions', () => {
       namespaces: ['team-1'],
       objects: [{ kind: 'DaemonSet', name: long('agent-of-each-node') }],
     });
-    const compiled = compile([...baseline, ...many(long), agent]);
+    const compiled = compile([...policy('pod-security-baseline', UNPRIVILEGED), ...many(long), agent]);
     const judge = judgeOf(compiled, { newExceptions: ['e1998'] });
     const calls = (namespace, name, template = violating('a')) =>
       callsOf(judge, { object: ownedBy(namespace, name, template) });
@@ -108,17 +110,18 @@ describe('exceptions', () => {
   });
 
   it('only those with `objects` are widened to make room', () => {
+    const noHostPaths = policy('p', 'object.spec.?volumes.orValue([]).all(v, !has(v.hostPath))');
     const withPath = (index, spec) =>
       excepting(`e${index}`, {
-        policies: ['pod-security-baseline'],
+        policies: ['p'],
         namespaces: [`team-${index}`],
         allow: { hostPaths: [{ path: `/var/lib/${index}` }] },
         ...spec,
       });
-    const ofWorkloads = Array.from({ length: 150 }, (_, index) =>
+    const ofWorkloads = Array.from({ length: 100 }, (_, index) =>
       withPath(index + 1, { objects: [{ kind: 'Deployment', name: 'agent' }] }),
     );
-    const judge = judgeOf(compile([...baseline, withPath(0), ...ofWorkloads]));
+    const judge = judgeOf(compile([...noHostPaths, withPath(0), ...ofWorkloads]));
     const isRefused = (namespace, name, path) => {
       const spec = { containers: [{ name: 'a', image: 'a:1' }], volumes: [{ name: 'v', hostPath: { path } }] };
       return callsOf(judge, { object: ownedBy(namespace, name, { spec }) }).includes('fail');
@@ -163,7 +166,7 @@ describe('exceptions', () => {
     ['its container and another condition', { ...TWO, containers: ['a*'] }, ['app'], 'fail+ignore'],
   ])('a privileged Pod with an exception of format 5 for %s', (_, spec, containers, expected) => {
     const narrow = excepting('e', { policies: ['p'], namespaces: ['shop'], ...spec });
-    const unprivileged = policy('p', 'object.spec.containers.all(c, !c.?securityContext.?privileged.orValue(false))');
+    const unprivileged = policy('p', UNPRIVILEGED);
     const [judge, written] = [judgeOf(compile([...unprivileged, narrow])), { object: podOf(violating(...containers)) }];
     expect([
       judge.outage.widened,
