@@ -181,12 +181,8 @@ const encoded = memo<string>(8);
  */
 export function clientConfig(address: WebhookAddress, phase: Phase, caller: Caller): ClientConfig {
   const { caBundle, routing, suffix, isTrial } = address;
-  const last = callerText({
-    ...caller,
-    suffix,
-    ...(isTrial && { isTrial }),
-    ...(routing === undefined ? {} : { routing }),
-  });
+  const named = { ...caller, suffix, ...(isTrial && { isTrial }), ...(routing === undefined ? {} : { routing }) };
+  const last = callerText(named, { isForService: !('url' in address) });
   const path = last === '' ? phase : `${phase}/${last}`;
 
   const trust = caBundle === undefined ? {} : { caBundle: encoded(caBundle, () => encodeBase64(encodeUtf8(caBundle))) };

@@ -33,7 +33,9 @@ const TRIAL = 'postern-dev';
 /** k8s: each segment of a Service's path must be a DNS subdomain. */
 const LONGEST_SEGMENT = 253;
 
-export function callerText({ routing, failsOpen, isGuarded, isTrial, pair, entry, suffix }: Caller): string {
+/** Writes the segment. With `isForService`, it leaves out a suffix that has no room. A URL has no such limit. */
+export function callerText(caller: Caller, { isForService = false } = {}): string {
+  const { routing, failsOpen, isGuarded, isTrial, pair, entry, suffix } = caller;
   if (routing === undefined) return [isTrial ? TRIAL : '', entry].filter((word) => word !== '').join('.');
   const text = (paired: string): string =>
     [`routing-${routing}`, failsOpen ? 'open' : '', isGuarded ? GUARDED : '', paired, entry]
@@ -46,7 +48,7 @@ export function callerText({ routing, failsOpen, isGuarded, isTrial, pair, entry
 
   // An older function recognizes a probe only by the exact name of its entry.
   const full = suffix && entry !== PROBE ? `${plain}.s-${suffix}` : plain;
-  return full.length <= LONGEST_SEGMENT ? full : plain;
+  return isForService && full.length > LONGEST_SEGMENT ? plain : full;
 }
 
 export function parseCaller(text = ''): Caller {

@@ -59,6 +59,6 @@ function findWebhookWithoutRoom({ configurations }: Installed): string | undefin
   return webhooks.find(({ clientConfig: { service } }) => {
     const caller = parseCaller(service?.path?.split('/').at(-1));
     if (caller.routing === undefined || caller.entry === PROBE) return false;
-    return !callerText({ ...caller, suffix: ANY_SUFFIX }).endsWith(ANY_SUFFIX);
+    return !callerText({ ...caller, suffix: ANY_SUFFIX }, { isForService: true }).endsWith(ANY_SUFFIX);
   })?.name;
 }

@@ -204,6 +204,57 @@ describe('in a cluster of a direct sync', () => {
   });
 });
 
+describe('with so many namespace selectors that a segment of the path is full,', () => {
+  const forTeam = (team) =>
+    policy(`team-${team}`, NOT_BAD, {
+      spec: {
+        matchConstraints: {
+          resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }],
+          namespaceSelector: { matchLabels: { team: `team-${team}` } },
+        },
+      },
+    });
+  async function renewed(times) {
+    const world = await createWorld({ prod: {} });
+    await world.sync([...POLICIES, ...Array.from({ length: 16 }, (_, team) => forTeam(team))]);
+    const { webhooks } = world.cluster('prod').objects.get(VALIDATING);
+    const urls = webhooks.map(({ clientConfig }) => clientConfig.url);
+    for (let count = 0; count < times; count++) {
+      world.tick(HALF_DAY);
+      await runRefresh(world.fleet());
+    }
+    world.tick();
+    return { world, longest: urls.toSorted((a, b) => b.length - a.length)[0] };
+  }
+
+  it('a URL goes out of date all the same', async () => {
+    const { world, longest } = await renewed(2);
+
+    expect(longest.split('/').at(-1).length).toBeGreaterThan(220);
+    expect(JSON.stringify(await call(world, longest))).toContain('out of date');
+    expect(JSON.stringify(await diagnose(world.fleet()))).not.toContain('too long');
+  });
+
+  it('a webhook that an earlier release has left without a suffix is no edit', async () => {
+    const { world } = await renewed(1);
+    const [{ clientConfig }] = world.cluster('prod').objects.get(VALIDATING).webhooks;
+    clientConfig.url = clientConfig.url.replace(/\.s-\w+$/, '');
+
+    expect((await fleetStatus(world.fleet(), true)).clusters[0].state).toBe('enforcing');
+  });
+
+  it('doctor says that the path of a Service cannot', async () => {
+    const { world } = await renewed(2);
+    for (const webhook of world.cluster('prod').objects.get(VALIDATING).webhooks) {
+      const { pathname } = new URL(webhook.clientConfig.url);
+      if (!pathname.endsWith('.probe'))
+        webhook.clientConfig = { service: { namespace: 'postern', name: 'postern', path: pathname } };
+    }
+
+    expect(JSON.stringify(await diagnose(world.fleet()))).toMatch(/cannot be renewed.*too long for a suffix/);
+  });
+});
+
 it('a dry run without the signing key finds that the URLs of a joined cluster are due', async () => {
   const { world, ci, join, deliverInStages, report } = await exportedFleet();
   await join();
