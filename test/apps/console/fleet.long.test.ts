@@ -207,3 +207,29 @@ it.skipIf(!browserPath)(
     await page.getByRole('dialog').getByText('<b>draft for web in dev-10</b>').waitFor();
   },
 );
+
+it.skipIf(!browserPath)('a workload says which finding is where, and a filter stays in its menu', async () => {
+  const hundred = hundredClustersApi();
+  const audits = await hundred.audits();
+  const [finding] = audits.findings;
+  let findings = [
+    { ...finding, result: 'denied', clusters: ['dev-1'] },
+    { ...finding, result: 'excepted', clusters: ['dev-2'] },
+  ];
+  const changing = { ...hundred, audits: async () => ({ ...audits, findings }) };
+  const [browser, server] = await Promise.all([launchBrowser(), servePages(testIo(), 0, changing)]);
+  onTestFinished(() => Promise.all([browser.close(), server.stop()]));
+  const page = await browser.newPage();
+  await page.goto(`${server.url}console.html#${server.token}`);
+
+  await page.getByRole('button', { name: 'Workloads' }).click();
+  await expect
+    .poll(() => page.locator('tbody p').allTextContents(), { timeout: 30_000 })
+    .toEqual([expect.stringMatching(/^denied .* in dev-1$/), expect.stringMatching(/^excepted .* in dev-2$/)]);
+
+  await page.getByLabel('Policy').selectOption(finding.policy);
+  findings = [];
+  await page.getByRole('button', { name: 'Reload' }).click();
+  await page.getByText('No audited workload matches').waitFor();
+  expect(await page.getByLabel('Policy').inputValue()).toBe(finding.policy);
+});
