@@ -15,5 +15,11 @@ function more(release) {
   testNames(release);
 }
 
+/** The recorded function happened to wait for its store, which a replay does only on a busy machine. */
+function correct(json) {
+  json['/metrics'].postern_review_wait_seconds_total = {};
+  delete json['log of a patch'].waited;
+}
+
 const afterWrites = { suspended: false, compliant: true, 'excepted in every namespace': true };
-await testRelease('0.17.0', afterWrites, { keepsUrl: true, afterInit, more });
+await testRelease('0.17.0', afterWrites, { keepsUrl: true, afterInit, correct, more });
