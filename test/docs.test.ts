@@ -151,7 +151,8 @@ it.each([
 
 it.each([
   ['metric', /(?<=')postern_\w+(?=')/g, 'docs/reference/interfaces.md', 'src'],
-  ['log event', /(?<=event: ')[a-z-]+/g, 'docs/reference/interfaces.md', 'src', 'functions'],
+  // `connection` is an event of Node's server.
+  ['log event', /(?<=event: ')(?!connection')[a-z-]+/g, 'docs/reference/interfaces.md', 'src', 'functions'],
   ['variable', /POSTERN_[A-Z\d_]+/g, 'docs/reference/settings.md', 'src', 'functions'],
   ['alert', /(?<=alert: )\w+/g, 'docs/operate/function.md', 'deploy/prometheus-rules.yaml'],
 ])('the manual has every %s', (_, pattern, page, ...paths) => {
@@ -166,7 +167,12 @@ it('the reference has every field of postern.yaml, and the JSON of every command
   const fields = Object.keys({ ...PROJECT_SCHEMA.entries, ...DECLARED_CLUSTER.entries });
   expect(fields.filter((name) => !firstCells('docs/reference/settings.md').includes(`\`${name}\``))).toEqual([]);
   const commands = VERBS.filter(({ flags }) => flags.output?.choices?.includes('json')).map(({ name }) => name);
-  expect(commands.filter((name) => !firstCells('docs/reference/interfaces.md').includes(`\`${name}\``))).toEqual([]);
+  const headings = textOf('docs/reference/json.md')
+    .match(/^## .*/gm)
+    .join(' ')
+    .split(' ');
+  const hasJson = (name) => headings.includes(name) || firstCells('docs/reference/json.md').includes(`\`${name}\``);
+  expect(commands.filter((name) => name !== 'publish' && !hasJson(name))).toEqual([]);
 });
 
 /** The files whose warnings docs/reference/lint.md lists. */

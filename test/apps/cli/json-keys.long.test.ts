@@ -1,9 +1,10 @@
-/** docs/reference/interfaces.md has each key that the commands print with `-o json`, in the rows of its command. */
+/** docs/reference/json.md has each key that the commands print with `-o json`, in the rows of its command. */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { impactOf } from '#apps/cli/fleet/impact-report.ts';
+import { runMove } from '#apps/cli/fleet/run-move.ts';
 import { syncReport } from '#apps/cli/fleet/sync-report.ts';
 import { diagnose, fleetImpact, fleetStatus, readCluster, suspendPolicy, syncFleet } from '#fleet/operations';
 import { encodeViolations, violationsKey } from '#runtime/bundle';
@@ -25,11 +26,12 @@ import {
 import { runPostern } from '../../support/run-postern.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { fakeKubectl } from './fake-kubectl.ts';
+import { exampleOf, mismatches, TYPED } from './json-tables.ts';
 
 /** The keys below these are users' own, or are described on another page. */
 const OPEN = ['labels', 'connection', 'patch', 'value'];
 /** By command: the maps whose keys are names. */
-const BY_NAME = { status: ['channels'], catalog: ['controls'] };
+const BY_NAME = { catalog: ['controls'] };
 
 function keysIn(value, byName, isNamed = false) {
   if (Array.isArray(value)) return value.flatMap((item) => keysIn(item, byName));
@@ -42,7 +44,7 @@ function keysIn(value, byName, isNamed = false) {
 }
 
 /** Each row that names a command, together with the following rows whose first cell is empty. */
-const rowGroups = readFileSync('docs/reference/interfaces.md', 'utf8').match(/^\| `.*(?:\n\| \|.*)*/gm);
+const rowGroups = readFileSync('docs/reference/json.md', 'utf8').match(/^\| `.*(?:\n\| \|.*)*/gm);
 
 /** The words in code spans, and the parts of paths like `.clusters[].outage`. */
 function documentedKeys(command) {
@@ -53,6 +55,8 @@ function documentedKeys(command) {
 }
 
 function undocumented(command, json) {
+  if (TYPED.includes(command)) return mismatches(command, JSON.parse(json));
+
   const documented = documentedKeys(command);
   const keys = new Set(keysIn(JSON.parse(json), BY_NAME[command] ?? []));
 
@@ -160,5 +164,25 @@ it('`sync`, also with `--impact`', async () => {
   const impact = impactOf(await fleetImpact(fleet, plan.transitions));
 
   const reports = [syncReport(firstSync, 'json', false, testIo()), syncReport(plan, 'json', true, testIo(), impact)];
-  expect(undocumented('sync', `[${reports}]`)).toEqual([]);
+  expect(reports.flatMap((report) => undocumented('sync', report))).toEqual([]);
+});
+
+it('`rollback`', async () => {
+  const other = await createWorld({ prod: {} }, NOW);
+  for (const validationActions of [['Warn'], ['Deny']])
+    await other.sync([noLatest({ binding: { validationActions } })]);
+  const [io, args] = [testIo(), { given: () => false, text: () => 'json' }];
+  const fleet = other.fleet({ project: { ...other.project, policies: [] } });
+  await runMove(fleet, { kind: 'rollback', channel: 'stable' }, args, io, { updatesClusters: true });
+
+  expect(JSON.parse(io.output()).clusters).toHaveLength(1);
+  expect(undocumented('promote-and-rollback', io.output())).toEqual([]);
+});
+
+it.each(TYPED)('the example of %s has only documented keys, and a further key is noticed', (section) => {
+  const example = exampleOf(section);
+  const changed = Array.isArray(example) ? [{ ...example[0], more: 1 }] : { ...example, more: 1 };
+
+  expect(mismatches(section, example)).toEqual([]);
+  expect(mismatches(section, changed)).toEqual([expect.stringMatching(/lacks .*more$/)]);
 });

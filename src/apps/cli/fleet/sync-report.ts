@@ -116,7 +116,7 @@ export function textRows(rows: readonly Row[], io: Io): readonly string[] {
   ]);
 }
 
-/** Lists the fields of `sync -o json` (docs/reference/interfaces.md), so that no inner one becomes public. */
+/** Lists the fields of `sync -o json` (docs/reference/json.md), so that no inner one becomes public. */
 function syncAsJson(result: SyncResult, dryRun: boolean): object {
   const { withheld, undeclared, exceptions, signedByOtherKey, warnings, out, removed } = result;
   const channels = result.moves.map(({ intent, channel: { revision, digest, candidate }, changes, isUnchanged }) => ({

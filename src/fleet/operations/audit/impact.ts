@@ -25,7 +25,7 @@ import { timeProblem } from './standing.ts';
 import { readSurroundings, refuseOtherUid } from './surroundings.ts';
 
 /**
- * `sync --impact -o json` prints most of these fields, so they must keep their names (docs/reference/interfaces.md).
+ * `sync --impact -o json` prints most of these fields, so they must keep their names (docs/reference/json.md).
  */
 export interface ClusterImpact {
   readonly cluster: string;

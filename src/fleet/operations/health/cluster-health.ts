@@ -16,7 +16,7 @@ import { denyingBindings } from '../state/suspension.ts';
 
 /**
  * A part of each cluster in `status -o json`. Fields may be added, but existing ones must keep their names
- * (docs/reference/interfaces.md).
+ * (docs/reference/json.md).
  */
 export interface Health extends OutageRisks {
   readonly state: 'enforcing' | UnmetCondition['state'];

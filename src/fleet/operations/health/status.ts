@@ -2,7 +2,7 @@
  * The state of a whole fleet: its channels, each cluster's health, and the exceptions that end soon.
  *
  * `status -o json` prints these types. Fields may be added, but existing ones must keep their names
- * (docs/reference/interfaces.md).
+ * (docs/reference/json.md).
  */
 
 import pMap from 'p-map';

@@ -16,7 +16,7 @@ import { isSameView, labelsText } from './views.ts';
  * The differences between two views. The lists hold texts for people, such as `Deny binding a` or `Exception b`.
  *
  * `sync -o json` prints them with each cluster. Fields may be added, but existing ones must keep their names
- * (docs/reference/interfaces.md).
+ * (docs/reference/json.md).
  */
 export interface Gains {
   readonly gains: readonly string[];

@@ -13,7 +13,7 @@ import { type FleetSuspension, suspensionsIn } from './suspensions.ts';
 
 /**
  * An item of `history -o json`. Fields may be added, but existing ones must keep their names
- * (docs/reference/interfaces.md).
+ * (docs/reference/json.md).
  */
 export interface HistoryEntry extends Channel {
   /**

@@ -1,7 +1,7 @@
 /**
  * A condition is one thing that must hold for a cluster to enforce its channel, as in a Kubernetes object's status.
  *
- * `status -o json` prints the types and states below, so they must keep their names (docs/reference/interfaces.md). A
+ * `status -o json` prints the types and states below, so they must keep their names (docs/reference/json.md). A
  * new type takes effect only with a row in `unmetConditions`, and a new state needs its rank in `STATES`
  * (conditions.ts).
  */

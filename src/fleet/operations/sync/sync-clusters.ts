@@ -22,7 +22,7 @@ import { without } from '../without.ts';
 
 /**
  * A cluster in `sync -o json`. Fields may be added, but existing ones must keep their names
- * (docs/reference/interfaces.md).
+ * (docs/reference/json.md).
  */
 export interface ClusterResult {
   readonly name: string;
