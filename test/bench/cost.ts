@@ -1,4 +1,4 @@
-/** The monthly bill in US dollars, from counted reads and log bytes. docs/maintainers/architecture.md has the prices and the assumptions. */
+/** The monthly bill in US dollars, from counted reads and log bytes. docs/maintainers/cost-model.md has the prices and the assumptions. */
 import { idleHour } from './idle-sender.ts';
 import { recordsHour } from './records-hour.ts';
 import { sampled, sized } from './size.ts';

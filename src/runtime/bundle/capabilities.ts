@@ -1,4 +1,4 @@
-/** The numbers that bundles, routings and reports state. docs/maintainers/architecture.md lists the formats. */
+/** The numbers that bundles, routings and reports state. docs/maintainers/store.md lists the formats. */
 
 /** The first store format of each capability. A document that uses the capability states at least this number. */
 export const FIRST_FORMAT = {

@@ -1,4 +1,4 @@
-/** The rules of docs/maintainers/architecture.md#facts-never-go-back. Each function throws for a rule that is broken. */
+/** The rules of docs/maintainers/rules.md#facts-never-go-back. Each function throws for a rule that is broken. */
 import { gunzipSync } from 'node:zlib';
 import { digestOf, factsBaseKey, factsKey } from '#runtime/bundle';
 import { selectWithChanges, snapshotWithChanges } from '#runtime/facts';
