@@ -12,9 +12,16 @@ export interface CommandBlock {
 /** A code block that is indented, as under a numbered step. The group is its indentation. */
 const NESTED_BLOCK = /^( +)```.*\n(?:.*\n)*?\1```$/gm;
 
-/** The text of a page, by its path in the repository, with each code block moved to the left margin. */
+const TOMORROW = /\S+(?= +# write tomorrow's date)/g;
+
+/**
+ * The text of a page, by its path in the repository, with each code block moved to the left margin. Where it asks for
+ * tomorrow's date, it has that.
+ */
 export function readPage(page: string): string {
-  const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
+  // A day more, so that a run across midnight does not see it expire.
+  const tomorrow = new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10);
+  const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8').replace(TOMORROW, tomorrow);
   return text.replace(NESTED_BLOCK, (block, indent: string) => block.replace(new RegExp(`^${indent}`, 'gm'), ''));
 }
 

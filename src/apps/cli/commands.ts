@@ -3,7 +3,7 @@ import type { Command, Commands, ListedVerb } from './verb.ts';
 
 /** What `postern --help` lists, by task. It must fit into 40 lines. */
 export const TASKS: Readonly<Record<string, Commands>> = {
-  'from a policy to a webhook URL': {
+  'from a policy to a webhook URL, step by step': {
     init: {
       summary: 'make a project: policies, keys, the Worker or Lambda function, a CI workflow',
       load: async () => (await import('./fleet/init.ts')).init,
@@ -51,7 +51,7 @@ export const TASKS: Readonly<Record<string, Commands>> = {
       load: async () => (await import('./serve/serve.ts')).serve,
     },
   },
-  'keep many clusters in step': {
+  'keep many clusters in step (the recommended way for production)': {
     join: {
       summary: 'add a cluster to the fleet',
       load: async () => (await import('./connect/join.ts')).joinFleet,

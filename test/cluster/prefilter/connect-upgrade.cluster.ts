@@ -8,7 +8,7 @@ import { listOf } from '../harness/project.ts';
 import { borrow, expectVerdicts, pod, startOnNode } from './outage-project.ts';
 
 const earlier = await oldRelease(LAST_RELEASE.commit);
-const manual = await readFile('docs/operate/upgrade.md', 'utf8');
+const manual = await readFile('docs/guides/hand-written-webhooks.md', 'utf8');
 
 const UNTAGGED = { ...pod('untagged'), spec: { containers: [{ name: 'app', image: 'app' }] } };
 const OBJECTS = [UNTAGGED, pod('bad'), pod('good')];
@@ -49,14 +49,14 @@ async function upgrade(project) {
   await forbidPod(project, 'bad');
   await project.stopFunction();
   const stopFunction = await project.start('postern serve');
-  await project.run(commandsAfter('In place of step 7, run', 'postern'));
+  await project.run(commandsAfter('deploy the new function. Then run', 'postern'));
   return stopFunction;
 }
 
 async function goBack(project) {
   await project.run('rm -r policies && mv ../policies-before policies');
   await project.start(`${earlier} serve`);
-  await project.run(commandsAfter('In step 8, run', earlier));
+  await project.run(commandsAfter('With that, run', earlier));
 }
 
 it.skipIf(!earlier)('a cluster of `connect` closes with the updated policies', async () => {

@@ -32,11 +32,13 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
   afterAll(() => world?.stop());
 
   it('the steps that `init` prints lead to a denial', async () => {
-    const [steps] = await manual('Set up');
+    const [init, made, setUp, done, joining, joined, push] = await manual('Set up');
+    const steps = init + setUp + joining + push;
     const paste = (lines) => mustBash(lines.replace('my-postern-bundles', world.aws.bucket), world.clone, world.laptop);
 
-    // A first try ends before the commit. The page says to paste all commands again.
-    const printed = await paste(steps.slice(0, steps.indexOf('git commit')));
+    // A first try ends before the commit. The page says that each command can be repeated.
+    const printed = await paste(`exec 2>&1\n${steps.slice(0, steps.indexOf('git commit'))}`);
+    for (const shown of [made, done, joined]) expect(printed).toMatch(patternOf(shown.trim()));
     await paste(steps);
 
     const [violator, denial, ask, answer] = await manual('See a denial');
