@@ -41,6 +41,14 @@ export function hostModes(host: string): Readonly<Record<'empty' | 'unfiltered' 
   return { empty: `${host}: empty handler`, unfiltered: `${host}: no prefilter`, prefilter: `${host}: prefilter` };
 }
 
+/** The round trip that the README shows. */
+const README_DISTANCE_MS = 40;
+
+/** Returns the name of a mode whose function is this many milliseconds away. */
+export function distantMode(mode: string, roundTripMs: number): string {
+  return `${mode}, ${roundTripMs} ms away`;
+}
+
 /** Lists what each mode adds to a cluster without policies. A time below `noiseMs` is shown as `<noiseMs`. */
 export function addedTimesTable(figures: readonly Figures[], noiseMs: number): Table {
   const pods = distinct(figures, 'pod');
@@ -83,19 +91,32 @@ export function ratiosTable(figures: readonly Figures[], noiseMs: number, peer: 
   return [[`${pod} ÷ ${divisor}: latency / CPU`, 'in all', 'beyond the empty handler'], ...rows];
 }
 
-/** Lists the added latencies of the three hosts with the prefilter, of native policies, and of the peers. */
-export function readmeTable(figures: readonly Figures[], noiseMs: number, peers: readonly string[]): Table {
-  const latency = (mode: string, pod: string): string =>
-    `${formatTime(addedTimes(figures, mode, pod).latency, noiseMs)} ms`;
+/**
+ * Lists the added latencies of postern with the prefilter, of native policies, and of the `peer`. `validated` is the run
+ * with the compliant Pod and the violator, and `patched` the run whose only Pod needs patches.
+ */
+export function readmeTable(
+  { validated, patched }: Readonly<Record<'validated' | 'patched', readonly Figures[]>>,
+  noiseMs: number,
+  peer: string,
+): Table {
+  const [patchedPod = ''] = distinct(patched, 'pod');
+  const row = (name: string, mode: string): readonly string[] => {
+    const times = [
+      addedTimes(validated, mode, 'small'),
+      addedTimes(validated, mode, 'violator'),
+      addedTimes(patched, mode, patchedPod),
+    ];
+    return [name, ...times.map(({ latency }) => `${formatTime(latency, noiseMs)} ms`)];
+  };
 
-  const hostRows = Object.entries(HOSTS).map(([host, name]) => {
-    const { prefilter, empty } = hostModes(host);
-    return [name, latency(prefilter, 'small'), latency(prefilter, 'violator'), latency(empty, 'violator')];
-  });
-  const otherRows = [NATIVE, ...peers].map((mode) => [mode, latency(mode, 'small'), latency(mode, 'violator'), '']);
-
-  const head = ['checked by', 'a compliant Pod', 'a Pod that violates one policy', 'of that, the bare webhook call'];
-  return [head, ...hostRows, ...otherRows];
+  return [
+    ['added to the creation of', 'a compliant Pod', 'a denied Pod', 'a Pod with five patches'],
+    ...Object.entries(HOSTS).map(([host, name]) => row(name, hostModes(host).prefilter)),
+    row(`the same, ${README_DISTANCE_MS} ms away`, distantMode(hostModes('Node').prefilter, README_DISTANCE_MS)),
+    row(NATIVE, NATIVE),
+    row(peer, peer),
+  ];
 }
 
 /** Returns how much longer a Pod takes in `mode` than in the mode `base`. */

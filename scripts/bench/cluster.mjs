@@ -38,8 +38,10 @@ const mutations = Number(values.mutations);
 /** Added times scatter by about this much between runs, in milliseconds. The many rounds of `--floor` resolve more. */
 const noiseMs = values.floor ? 0.1 : 0.5;
 
-if (!values.patches) await measurePolicies();
-if (values.patches || (values.peers && !values.floor)) await measurePatches();
+const validated = values.patches ? undefined : await measurePolicies();
+const patched = values.patches || (values.peers && !values.floor) ? await measurePatches() : undefined;
+if (values.write && values.platforms && validated && patched)
+  writeTable('bench:speed', tables.readmeTable({ validated, patched }, noiseMs, PEERS[0].name), '', 'README.md');
 
 async function measurePolicies() {
   const peers = values.peers ? await buildPeers(programs, console.error) : [];
@@ -49,17 +51,16 @@ async function measurePolicies() {
   const policies = mutations > 0 ? ['image-digests'] : sized(forPods, ['image-digests', 'default-resource-requests']);
 
   const figures = await measure({ policies, mutations, peers, isFloorOnly: values.floor });
-  const { note, added, ratios } = report(figures, `${policies.length + mutations} policies`);
-  if (!values.write || values.floor) return;
+  const { note, added, ratios } = report(figures, `${policies.length + 1 + mutations} policies`);
+  if (!values.write || values.floor) return figures;
 
   if (values.peers) {
     writeTable('bench:peers', added, note);
     writeTable('bench:ratios', ratios);
-    const peerNames = peers.map(({ name }) => name);
-    if (values.platforms) writeTable('bench:speed', tables.readmeTable(figures, noiseMs, peerNames), '', 'README.md');
   } else if (mutations > 0) {
     writeTable('bench:mutations', added, note);
   }
+  return figures;
 }
 
 async function measurePatches() {
@@ -68,10 +69,11 @@ async function measurePatches() {
 
   const figures = await measure({ patches: true, policies: [], mutations: 0, peers, isFloorOnly: false });
   const { note, added, ratios } = report(figures, 'Five mutations', peers[0]?.name);
-  if (!values.write || peers.length === 0) return;
+  if (!values.write || peers.length === 0) return figures;
 
   writeTable('bench:patches', added, note);
   writeTable('bench:patch-ratios', ratios);
+  return figures;
 }
 
 async function measure(options) {

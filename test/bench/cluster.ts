@@ -4,19 +4,27 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compilePolicies } from '#compiler/compile';
-import type { Manifest } from '#compiler/manifest';
+import { type Manifest, manifestOf } from '#compiler/manifest';
 import { type RoutingOptions, type WebhookConfiguration, webhookConfigurations } from '#compiler/webhook';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { canonicalJson } from '#runtime/bundle';
-import { FALSE_CONDITIONS, type Figures, hostModes, NATIVE, NO_POLICIES } from '../../scripts/bench/cluster-tables.ts';
+import {
+  distantMode,
+  FALSE_CONDITIONS,
+  type Figures,
+  hostModes,
+  NATIVE,
+  NO_POLICIES,
+} from '../../scripts/bench/cluster-tables.ts';
 import { type Cluster, startCluster } from '../cluster/harness/cluster.ts';
 import { type Client, connect } from '../compiler/webhook/api-client.ts';
+import { policy } from '../support/fixtures/manifests.ts';
 import { shippedDocuments } from '../support/fixtures/shipped.ts';
 import { EMPTY_WARNING } from './empty/answer.mjs';
 import { cpuTime, median, totalCpuTime } from './measuring.ts';
 import { orderedMutations } from './ordered-mutations.ts';
-import type { Peer } from './peers.ts';
+import { DENYING, type Peer } from './peers.ts';
 import { PATCH_TEXTS, podPatches, UNPATCHED_POD } from './pod-patches.ts';
 import { addMutations, portable, startPeer } from './run-peers.ts';
 import { sized } from './size.ts';
@@ -59,7 +67,7 @@ const CONTAINER = {
 };
 
 /** It has what `namespace-labels` and `namespace-scheduling` would copy from its namespace. */
-const podOf = (...containers: readonly object[]): object => ({
+const podOf = (...containers: readonly object[]) => ({
   metadata: {
     generateName: 'web-',
     labels: { 'app.kubernetes.io/name': 'web', team: 'shop', owner: 'jane', 'cost-center': '1' },
@@ -75,12 +83,26 @@ const podOf = (...containers: readonly object[]): object => ({
   },
 });
 
-/** Policies neither change nor warn of the first two. The violator gets one warning. */
+const DENIAL = 'the label debug is not allowed';
+
+/** The policy that denies the violator. */
+function denyingPolicy(): readonly Manifest[] {
+  const validations = [{ expression: '!object.metadata.?labels.?debug.hasValue()', message: DENIAL }];
+  const objects = policy(DENYING, undefined, { resources: ['pods'], spec: { validations } });
+  return JSON.parse(JSON.stringify(objects)).flatMap((object) => manifestOf(object).documents);
+}
+
+function violator(): object {
+  const { metadata, spec } = podOf(CONTAINER);
+  return { metadata: { ...metadata, labels: { ...metadata.labels, debug: 'true' } }, spec };
+}
+
+/** Policies neither change nor warn of the first two. The violator is denied. */
 const KINDS: Readonly<Record<string, object>> = {
   small: podOf(CONTAINER),
   'three containers': podOf(...['web', 'cache', 'logs'].map((name) => ({ ...CONTAINER, name }))),
   'needs a patch': podOf({ ...CONTAINER, securityContext: { readOnlyRootFilesystem: true } }),
-  violator: podOf({ ...CONTAINER, image: 'registry.example.com/web:1' }),
+  violator: violator(),
 };
 const NEEDS_PATCHES = 'needs five patches';
 const bodyOf = (pod: string): object => (pod === NEEDS_PATCHES ? UNPATCHED_POD : KINDS[pod]);
@@ -114,7 +136,7 @@ export async function measureCluster(programs: string, options: Options): Promis
   const { patches = false } = options;
   const written = patches
     ? podPatches()
-    : [...shippedDocuments(options.policies), ...orderedMutations(options.mutations)];
+    : [...shippedDocuments(options.policies), ...denyingPolicy(), ...orderedMutations(options.mutations)];
   const documents = options.peers.length === 0 ? written : portable(written);
   const { compiled } = compilePolicies(documents);
   if (!compiled) throw new Error('the policies do not compile');
@@ -153,8 +175,8 @@ export async function measureCluster(programs: string, options: Options): Promis
         const distant = await atDistance(postern, delay);
         started.push(distant);
         settings.push(
-          calling(`${names.unfiltered}, ${delay} ms away`, distant),
-          calling(`${names.prefilter}, ${delay} ms away`, distant, PREFILTER),
+          calling(distantMode(names.unfiltered, delay), distant),
+          calling(distantMode(names.prefilter, delay), distant, PREFILTER),
         );
       }
       const neverCalled = withFalseConditions(configurations(empty, PREFILTER));
@@ -178,7 +200,7 @@ export async function measureCluster(programs: string, options: Options): Promis
       settings.push(webhook(client, peer.name, () => [cluster.processes[peer.program]], configurations));
     }
     const engines = settings.filter(({ isFloor }) => !isFloor);
-    if (options.peers.length > 0) await compareDecisions(client, engines, policies.length);
+    if (options.peers.length > 0) await compareDecisions(client, engines, policies);
     if (patches) await compareStoredPods(client, engines);
 
     const floorModes = [NO_POLICIES, FALSE_CONDITIONS, hostModes(HOST_NAMES.node).prefilter];
@@ -320,11 +342,12 @@ const WARNING =
   /^(?:Validation failed for ValidatingAdmissionPolicy '(.+?)' with binding '.+?'|Policy (\S+) failed|\[(\S+)\]):? /;
 
 /**
- * Fails unless each program warns for each policy about a Pod that breaks them all, since figures for different rules are worth nothing.
+ * Fails unless each program denies the violator, and warns for each policy about a Pod that breaks them all, since figures for different rules are worth nothing.
  * A program may stop at a policy's first failed validation, but each of its messages must be one that the first program gave.
  * It gives programs that just started the time to load their policies.
  */
-async function compareDecisions(client: Client, settings: readonly Setting[], policies: number): Promise<void> {
+async function compareDecisions(client: Client, settings: readonly Setting[], all: readonly Manifest[]): Promise<void> {
+  const policies = all.filter(({ name }) => name !== DENYING).length;
   let expected: readonly string[] | undefined;
   for (const { mode, start, end } of settings) {
     await start();
@@ -338,6 +361,13 @@ async function compareDecisions(client: Client, settings: readonly Setting[], po
     expected ??= said;
     if (warned() !== policies || said.some((text) => !expected?.includes(text)))
       throw new Error(`${mode} does not enforce all policies as the others do:\n${said.join('\n')}`);
+
+    const isDenied = async (): Promise<boolean> =>
+      (await client.send('POST', PODS, KINDS['violator'])).text.includes(DENIAL);
+    for (let tries = 0; policies < all.length && !(await isDenied()); tries++) {
+      if (tries === 100) throw new Error(`${mode} does not deny the violator`);
+      await sleep(100);
+    }
     await end();
     await untilWarned(client, false);
   }
@@ -404,7 +434,7 @@ async function send(client: Client, pod: string, requests: number, inFlight: num
       const started = performance.now();
       const { status, text, warnings } = await client.send('POST', PODS, bodyOf(pod));
       times.push(performance.now() - started);
-      if (status !== 201) throw new Error(text);
+      if (status !== 201 && !(pod === 'violator' && text.includes(DENIAL))) throw new Error(text);
       if (pod !== 'violator' && warnings.some((warning) => warning !== EMPTY_WARNING))
         throw new Error(`a warning: ${warnings[0]}`);
     }

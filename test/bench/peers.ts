@@ -14,13 +14,16 @@ export interface Peer extends ModuleProgram {
   readonly env: Readonly<Record<string, string>>;
   /** What it reads when it starts. The certificate and the key are those that it serves with, in base64. */
   objects(certificate: string, key: string): readonly object[];
-  /** Its own objects for a ValidatingAdmissionPolicy that warns, each with the path where it is created. */
+  /** Its own objects for a ValidatingAdmissionPolicy, each with the path where it is created. */
   convert(policy: Pick<Manifest, 'name' | 'object'>): readonly (readonly [path: string, object: object])[];
   /** The path for reviews by these policies. */
   reviews(policies: readonly string[]): string;
   /** The same two for MutatingAdmissionPolicies, if it runs their CEL. */
   readonly mutating?: Pick<Peer, 'convert' | 'reviews'>;
 }
+
+/** The one policy of a benchmark that denies. All others only warn. */
+export const DENYING = 'no-debug-label';
 
 export const PEERS: readonly Peer[] = [
   {
@@ -74,7 +77,7 @@ export const PEERS: readonly Peer[] = [
           metadata: { name },
           spec: {
             ...(object['spec'] as object),
-            validationActions: ['Warn'],
+            validationActions: [name === DENYING ? 'Deny' : 'Warn'],
             // no further policies for workloads: the rules name them already
             autogen: { podControllers: { controllers: [] } },
           },
@@ -147,7 +150,10 @@ export const PEERS: readonly Peer[] = [
             apiVersion: 'constraints.gatekeeper.sh/v1beta1',
             kind,
             metadata: { name },
-            spec: { enforcementAction: 'warn', match: { kinds: [{ apiGroups: [''], kinds: ['Pod'] }] } },
+            spec: {
+              enforcementAction: name === DENYING ? 'deny' : 'warn',
+              match: { kinds: [{ apiGroups: [''], kinds: ['Pod'] }] },
+            },
           },
         ],
       ];

@@ -41,24 +41,29 @@ it.each([
   expect(ratiosTable([...BASE, ...figures], NOISE_MS).slice(1)).toEqual([['Node: prefilter', ...cells]]);
 });
 
-it("the README shows each host beside that host's own empty handler", () => {
+it('the README shows each host, a distant one, native policies and a peer, with the patches of their own run', () => {
   const others = [
-    ...measured('Worker: empty handler', [4, 0]),
     ...measured('Worker: prefilter', [2.6, 0], [6, 0]),
-    ...measured('Lambda: empty handler', [5, 0]),
     ...measured('Lambda: prefilter', [2.7, 0], [7, 0]),
+    ...measured('Node: prefilter, 40 ms away', [2, 0], [45, 0]),
     ...measured('a peer', [8, 0], [9, 0]),
   ];
+  const validated = [...BASE, ...NODE, ...NATIVE, ...others];
+  const patched = validated
+    .filter(({ pod }) => pod === 'violator')
+    .map((row) => ({ ...row, pod: 'patched', latency: 2 * row.latency }));
 
-  expect(readmeTable([...BASE, ...NODE, ...NATIVE, ...others], NOISE_MS, ['a peer']).slice(1)).toEqual([
-    ['postern as a Worker', '0.6 ms', '4.0 ms', '2.0 ms'],
-    ['postern on Lambda', '0.7 ms', '5.0 ms', '3.0 ms'],
-    ["postern's Node server", '<0.5 ms', '2.5 ms', '1.0 ms'],
-    ['native policies', '9.0 ms', '10.0 ms', ''],
-    ['a peer', '6.0 ms', '7.0 ms', ''],
+  expect(readmeTable({ validated, patched }, NOISE_MS, 'a peer').slice(1)).toEqual([
+    ['postern as a Worker', '0.6 ms', '4.0 ms', '8.0 ms'],
+    ['postern on Lambda', '0.7 ms', '5.0 ms', '10.0 ms'],
+    ["postern's Node server", '<0.5 ms', '2.5 ms', '5.0 ms'],
+    ['the same, 40 ms away', '<0.5 ms', '43.0 ms', '86.0 ms'],
+    ['native policies', '9.0 ms', '10.0 ms', '20.0 ms'],
+    ['a peer', '6.0 ms', '7.0 ms', '14.0 ms'],
   ]);
 });
 
 it('a run without one of the hosts gives no table for the README', () => {
-  expect(() => readmeTable([...BASE, ...NODE, ...NATIVE], NOISE_MS, [])).toThrow('in the mode "Worker: prefilter"');
+  const validated = [...BASE, ...NODE, ...NATIVE];
+  expect(() => readmeTable({ validated, patched: validated }, NOISE_MS, 'a peer')).toThrow('"Worker: prefilter"');
 });
