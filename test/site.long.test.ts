@@ -45,7 +45,9 @@ it('a link to a missing file stops the build, and names the page', () => {
 
 it('a picture for dark mode becomes two images, of which the switch of the site shows one', () => {
   const page = linkedFiles('.', new Map()).get('docs/guides/testing.md');
-  expect(page).toMatch(/<img class="when-light" src="\S+playground-light.png".*<img class="when-dark" src="\S+playground-dark.png"/);
+  expect(page).toMatch(
+    /<img class="when-light" src="\S+playground-light.png".*<img class="when-dark" src="\S+playground-dark.png"/,
+  );
 });
 
 describe.skipIf(!browserPath)('the site', () => {
@@ -179,7 +181,12 @@ describe.skipIf(!browserPath)('the site', () => {
       ['json patch', 'guides/recipes.html#by-a-json-patch'],
       ['logs', 'operate/function.html#logs'],
       ['multi-region', 'guides/migration.html#accounts-and-regions'],
-      ['break glass', 'operate/emergency.html#open-a-cluster-in-an-outage'],
+      ['break glass', 'operate/emergency.html#break-glass'],
+      ['Splunk', 'operate/function.html#logs'],
+      ['Loki', 'operate/function.html#logs'],
+      ['high availability', 'operate/function.html#high-availability'],
+      ['air gap', 'operate/security.html#an-air-gap'],
+      ['data residency', 'operate/security.html#data-residency'],
       ['disable a policy', 'operate/emergency.html#a-policy-blocks-production'],
       ['exclude a namespace', 'guides/fleet.html#exclude-a-namespace'],
       ['audit mode', 'guides/exceptions.html#begin-in-audit-mode'],
@@ -200,7 +207,7 @@ describe.skipIf(!browserPath)('the site', () => {
       ['allowed registries', 'guides/images.html#require-signed-images'],
       ['firewall in front of the function', 'operate/function.html#a-firewall-in-front-of-the-function'],
       ['pricing', 'operate/function.html#cost'],
-      ['latency', 'operate/troubleshooting.html#requests-are-slow'],
+      ['latency', 'operate/latency.html#latency'],
       ['most denied', 'guides/reports.html#reports-and-the-console'],
       ['private cluster', 'guides/fleet.html#a-cluster-that-cannot-call-out'],
       ['generate', 'guides/migration.html#what-stays-in-kyverno'],

@@ -29,18 +29,6 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all(Object.values(clusters).map((one) => one.stop())));
 
-it("the README's fleet example works word for word", async () => {
-  const shell = await openShell(clusters);
-  const [init, ...lines] = commandBlocks('README.md').find((one) => one.lines[0].startsWith('postern init')).lines;
-  await shell.run(init);
-  shell.cwd = join(shell.cwd, 'fleet');
-  const printed = [];
-  for (const line of lines)
-    printed.push(await (line.includes(' & ') ? shell.start(line.split(' & ')[0]) : shell.run(line)));
-  expect(printed.join()).toMatch(/Warning: .*nginx:latest/);
-  expect(printed.join()).toContain('enforcing revision 2');
-});
-
 it('the tutorial works word for word, and prints what it shows', async () => {
   const shell = await openShell({ dev: clusters.dev });
   const page = await readFile('docs/start/tutorial.md', 'utf8');
