@@ -47,7 +47,7 @@ export function respondToEvent(
   return isReview ? respondToReview(fetch, event) : respondThroughAdapter(fetch, event);
 }
 
-/** Builds a stand-in for a 200 `Response`, with only the members that this module and Hono's adapter read. */
+/** Builds a stand-in for a 200 `Response`, with only the members that this module reads. */
 export function plainResponse(body: string, headers: Readonly<Record<string, string>>): Response {
   return { status: 200, headers: new Map(Object.entries(headers)), text: async () => body } as unknown as Response;
 }
@@ -86,7 +86,7 @@ function plainRequest({ rawPath, rawQueryString, headers, body, isBase64Encoded 
 async function respondThroughAdapter(fetch: Fetch, event: LambdaEvent): Promise<APIGatewayProxyResult> {
   let base64: string | undefined;
   const fetchWithoutBytes: Fetch = async (request) => {
-    const response = await fetch(request);
+    const response = await asWholeResponse(await fetch(request));
     if (response.headers.get('content-type') !== 'application/octet-stream') return response;
 
     base64 = Buffer.from(await response.arrayBuffer()).toString('base64');
@@ -95,4 +95,10 @@ async function respondThroughAdapter(fetch: Fetch, event: LambdaEvent): Promise<
 
   const result = await handle({ fetch: fetchWithoutBytes } as Hono)(event);
   return base64 === undefined ? result : { ...result, body: base64, isBase64Encoded: true };
+}
+
+/** The adapter may read any member of a `Response`, so it must not get the stand-in of `plainResponse`. */
+async function asWholeResponse(response: Response | Pick<Response, 'status' | 'headers' | 'text'>): Promise<Response> {
+  if (response instanceof Response) return response;
+  return new Response(await response.text(), { status: response.status, headers: [...response.headers] });
 }
