@@ -36,7 +36,10 @@ export function controlThreads() {
     class {
       chunks = [];
       writable = {
-        getWriter: () => ({ write: (bytes) => this.chunks.push(gunzipSync(bytes)), close: () => undefined }),
+        getWriter: () => ({
+          write: async (bytes) => this.chunks.push(gunzipSync(bytes)),
+          close: async () => undefined,
+        }),
       };
       readable = {
         getReader: () => ({
