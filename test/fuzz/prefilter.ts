@@ -217,7 +217,7 @@ function faultsOf({ outage }, objects, request, { isNeeded, isDenied, deniedBy }
   if (!isValid(request)) return [];
   const isRefused = calls.includes('fail');
   const isOwnWrite = request.userInfo.username === API_SERVER;
-  const closing = [...outage.refusesViolators, ...outage.refusesAll];
+  const closing = [...outage.refusesViolators, ...(outage.refusesUnpatched ?? []), ...outage.refusesAll];
   // An audit annotation that fails denies whatever the actions are, and under `failClosed` also where it is not filtered.
   const mayRefuse = outage.refusesAll.length > 0 || objects.some(({ spec }) => spec.auditAnnotations);
   return [

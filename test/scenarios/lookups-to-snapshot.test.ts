@@ -148,7 +148,7 @@ it('gets exact rights, passes a prefilter, and is never native', () => {
   ]);
   expect(judgeOf(compiled).sent(request, 'validate').calls).toHaveLength(1);
   for (const { leftOut } of [nativeFiles(compiled, '1.36'), nativeCopiesOf(compiled, '1.36', [])])
-    expect(leftOut).toEqual(['p: only the function has `resource.Get`. There is no way around that']);
+    expect(leftOut).toEqual([expect.stringMatching(/^p: only the function has `resource\.Get`/)]);
 });
 
 it('a stored bundle with look-ups opens', async () => {

@@ -61,7 +61,8 @@ export function outageText(cluster: Cluster): string {
 function refusalTexts({ outage, failClosed, denyBindings }: Cluster): readonly string[] {
   const { total = 0, holding = 0 } = denyBindings ?? {};
   const refusesCompliant = outage ? outage.refusesAll.length > 0 : failClosed;
-  const refusesViolators = holding > 0 || Boolean(outage?.refusesViolators.length || (failClosed && outage?.patches));
+  const hasValidation = outage?.refusesViolators.some((name) => !outage.refusesUnpatched?.includes(name));
+  const refusesViolators = holding > 0 || Boolean(hasValidation || (failClosed && outage?.patches));
   const count = `${holding} of ${plural(total, 'Deny binding')} ${holding === 1 || total === 1 ? 'holds' : 'hold'}`;
 
   if (refusesCompliant) return ['refuses requests', ...(holding < total ? [count] : [])];

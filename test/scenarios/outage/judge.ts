@@ -12,7 +12,7 @@ function objecting(bindings, { namespace, pod }) {
 function predicted({ outage, failClosed }, { mutations, denials }, request) {
   if (!outage) return failClosed ? 'either' : 'admitted';
 
-  const closed = [...outage.refusesViolators, ...outage.refusesAll];
+  const closed = [...outage.refusesViolators, ...(outage.refusesUnpatched ?? []), ...outage.refusesAll];
   if (objecting([...mutations, ...denials], request).some(({ name }) => closed.includes(name))) return 'refused';
   return outage.refusesAll.length > 0 ? 'either' : 'admitted';
 }

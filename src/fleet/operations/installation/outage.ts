@@ -7,7 +7,7 @@ import { sayingWhenNeeded } from '#authoring/lint';
 import { someOf } from '#authoring/output';
 import { type Outage, outageOf, WIDENED } from '#compiler/webhook';
 import { splitResource } from '#engine/kubernetes';
-import { type CompiledPolicies, type CompiledPolicy, viewOf } from '#engine/policy';
+import { type CompiledPolicies, type CompiledPolicy, declaresNeedsPatch, viewOf } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
@@ -44,7 +44,15 @@ export async function outageIn(
 
   // A prefilter of store format 3 lacks `exact`. It also refuses in doubt, so the usual summary would be wrong.
   const isOlderPrefilter = routing.entries.some(({ prefilter }) => prefilter && !prefilter.exact);
-  return { outage: { ...outage, summary: isOlderPrefilter ? OLD_FILTER : summarizeOutage(outage, view) } };
+  const summary = isOlderPrefilter ? OLD_FILTER : summarizeOutage(outage, view);
+  const refusesViolators = [...unpatchedByVariable(outage, view), ...outage.refusesViolators];
+  return { outage: { ...outage, refusesViolators, summary } };
+}
+
+/** The JSON's `refusesViolators` has each binding whose filter is exact by its own words, so also these mutations. */
+function unpatchedByVariable({ refusesUnpatched = [] }: Outage, { mutating }: CompiledPolicies): readonly string[] {
+  const names = mutating.filter(declaresNeedsPatch).flatMap(({ bindings }) => bindings.map(({ name }) => name));
+  return refusesUnpatched.filter((name) => names.includes(name));
 }
 
 const OLD_FILTER =
