@@ -27,6 +27,6 @@ it('opens, covers its policies, and gives the same URLs', async () => {
   ).object;
   expect(webhooks.map(({ failurePolicy, clientConfig }) => `${failurePolicy} ${clientConfig.url}`)).toEqual([
     `Ignore https://postern.test/mutate/routing-${id}.open.guarded`,
-    `Fail https://postern.test/mutate/routing-${id}.fail`,
+    `Fail https://postern.test/mutate/routing-${id}.guard.fail`,
   ]);
 });

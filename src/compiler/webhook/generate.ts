@@ -11,7 +11,7 @@ import type { FieldPath } from '#engine/kubernetes';
 import { allPolicies, type CompiledPolicies, type Phase } from '#engine/policy';
 import { encodeBase64, encodeUtf8, memo, memoFor } from '#engine/values';
 import type { ClientConfig, ServiceReference, Webhook, WebhookConfiguration } from '#engine/webhook';
-import { CACHED_ENTRIES, type Caller, callerText, entryName, policiesOfEntry } from '#engine/webhook';
+import { CACHED_ENTRIES, type Caller, callerText, guardOfEntry, policiesOfEntry } from '#engine/webhook';
 import { accessVariants } from './access-variants.ts';
 import { nameWith } from './parts.ts';
 import { providerLabels } from './providers.ts';
@@ -128,8 +128,7 @@ export function configurationsOf(
 function withClientConfig({ entry, path, webhook }: InstalledWebhook, address: WebhookAddress): Webhook {
   const { name, isLate: _, pair, role, ...fields } = webhook;
   const caller = {
-    // A guard runs only the policies with `Fail`.
-    entry: role === 'guard' ? [entryName({ failurePolicy: 'Fail' }), path].filter(Boolean).join('.') : path,
+    entry: role === 'guard' ? guardOfEntry(path) : path,
     failsOpen: fields.failurePolicy === 'Ignore',
     ...(role === 'guarded' && { isGuarded: true as const }),
     // With `pair`, a request that reaches both a closed and an open webhook is not counted twice.

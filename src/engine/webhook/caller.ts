@@ -27,6 +27,19 @@ export const PROBE = 'probe';
 /** The word for `isGuarded`. */
 export const GUARDED = 'guarded';
 
+/** Begins the entry in the URL of a guard. By itself, such a name selects the policies with `failurePolicy: Fail`. */
+const GUARD = 'guard.fail';
+
+/** Returns the name by which the guard of an entry calls. */
+export function guardOfEntry(name: string): string {
+  return name === '' ? GUARD : `${GUARD}.${name}`;
+}
+
+/** Reverses `guardOfEntry`. `undefined` for the name of any other webhook. */
+export function entryOfGuard(name = ''): string | undefined {
+  return `${name}.`.startsWith(`${GUARD}.`) ? name.slice(GUARD.length + 1) : undefined;
+}
+
 /** The word for `isTrial`. It is none that somebody would give to an entry by hand. */
 const TRIAL = 'postern-dev';
 

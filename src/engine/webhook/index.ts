@@ -1,5 +1,14 @@
 export { type AccessArgument, type AccessCheck, accessChecksIn } from './access-checks.ts';
-export { type Caller, callerText, GUARDED, PROBE, parseCaller, withoutSuffixes } from './caller.ts';
+export {
+  type Caller,
+  callerText,
+  entryOfGuard,
+  GUARDED,
+  guardOfEntry,
+  PROBE,
+  parseCaller,
+  withoutSuffixes,
+} from './caller.ts';
 export { accessWord, carriedAccess } from './carried-access.ts';
 export type {
   ClientConfig,

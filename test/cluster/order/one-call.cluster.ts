@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { configurationsOf, hasGuards, planRouting } from '#compiler/webhook';
 import { createApp, createDecider } from '#runtime/serve';
-import { compile, mutation } from '../../support/fixtures/manifests.ts';
+import { add, compile, mutation, patching } from '../../support/fixtures/manifests.ts';
 import { shippedDocuments } from '../../support/fixtures/shipped.ts';
 import { exportsOfLastRelease } from '../../support/old-sources.ts';
 import { RUNS_ALL } from '../../support/runs-all.ts';
@@ -89,6 +89,20 @@ it('with stale facts, a later default does not stand in for a mutation with `Fai
     labels: { team: 'shop' },
     spec: { imagePullSecrets: [{ name: 'pull' }] },
   });
+});
+
+it.each([true, false])('a later `Ignore` mutation writes over a `Fail` one, with prefilter %s', async (prefilter) => {
+  const writing = (name, failurePolicy) => {
+    const matchConditions = [{ name: 'needed', expression: `object.spec.?hostname.orValue('') != '${name}'` }];
+    const spec = { failurePolicy, reinvocationPolicy: 'IfNeeded', matchConditions };
+    return patching(name, add('/spec/hostname', `'${name}'`), { resources: ['pods'], spec });
+  };
+  const compiled = compile([writing('early', 'Fail'), writing('late', 'Ignore')]);
+  const { routing, create } = await site.install({ compiled, release: 'now', prefilter });
+  await site.waitForWebhooks();
+
+  expect(hasGuards(routing.entries)).toBe(true);
+  for (const sent of [PLAIN, IN_MESH]) expect((await create(sent)).stored.spec.hostname).toBe('late');
 });
 
 const FIRST_SEED = Number(process.env['POSTERN_TEST_SEED'] ?? 1);

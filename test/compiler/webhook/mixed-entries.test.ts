@@ -46,7 +46,7 @@ describe('the calls for a ConfigMap', () => {
     for (const webhooks of [mixed.webhooks.mutate, mixed.webhooks.late])
       expect(webhooks.map(({ clientConfig }) => clientConfig.url)).toEqual([
         'https://postern.test/mutate',
-        'https://postern.test/mutate/fail',
+        'https://postern.test/mutate/guard.fail',
       ]);
   });
 
@@ -111,7 +111,7 @@ it.each([true, false])('the URLs say which call a guard follows, with prefilter:
 
   expect(callers.filter(({ entry }) => entry.includes('ifneeded'))).toEqual([
     { routing: 'abc', failsOpen: true, isGuarded: true, entry: 'ifneeded' },
-    { routing: 'abc', failsOpen: false, entry: 'fail.ifneeded' },
+    { routing: 'abc', failsOpen: false, entry: 'guard.fail.ifneeded' },
   ]);
   expect(callers.filter(({ isGuarded }) => isGuarded)).toHaveLength(1);
 });

@@ -39,6 +39,7 @@ import { cutText, type ReviewSubject } from '../telemetry/log.ts';
 import { findingsOf, outcomeFields, requestSubject } from '../telemetry/review-subject.ts';
 import { workloadIn } from '../telemetry/workload.ts';
 import { errorAnswer, type Findings, type ReviewAnswer } from './answer.ts';
+import { decideAsGuard, type GuardCall } from './guard-call.ts';
 import { admitUndecided, type RoutingScopes, restoresPermissions } from './repair.ts';
 import type { SnapshotDecision } from './snapshot-decision.ts';
 
@@ -66,6 +67,8 @@ export interface AnswerInput {
   readonly failsOpen?: boolean;
   /** Whether a webhook that fails closed follows the call, for the mutations with `failurePolicy: Fail`. */
   readonly isGuarded?: boolean | undefined;
+  /** Set if the call is that webhook's. */
+  readonly guardCall?: GuardCall | undefined;
   /** Set if two webhooks, a closed and an open one, can get this request. Each then logs only its own decisions. */
   readonly pair?: Pair | undefined;
   /** Hashes the engine's policies. `pair` is ignored unless it was made for policies with this hash. */
@@ -89,7 +92,7 @@ export function denyAsExcessive(head: ReviewHead | undefined, rejection: Rejecti
 
 /** Decodes a review, decides it, and encodes the answer. A body that is not a valid review gives a rejection. */
 export async function answerReview(input: AnswerInput): Promise<ReviewAnswer> {
-  const { text, engine, phase, work, source, images, onNeeds, bySnapshot, carriedAccess } = input;
+  const { text, engine, phase, work, source, images, onNeeds, bySnapshot, carriedAccess, guardCall } = input;
   const review = decodeReview(text);
   if (review.kind === 'rejection')
     return review.code === 413 ? denyAsExcessive(headOf(text), review) : errorAnswer(review);
@@ -99,15 +102,21 @@ export async function answerReview(input: AnswerInput): Promise<ReviewAnswer> {
   const guard = input.isGuarded && !isSpared(requester.username, request.namespace) ? { undecided: [] } : undefined;
   const question = { engine, phase, work, source, images, onNeeds, request, guard, access: carriedAccess?.(request) };
   if (!bySnapshot) {
-    const decided = await decide(question);
+    const decided = guardCall ? (await decideAsGuard(question, guardCall, bySource)).result : await decide(question);
     const isRepair = input.routings && !input.failsOpen && restoresPermissions(request, 'live', input.routings);
     return Object.assign(encodeAnswer(input, review, isRepair ? admitUndecided(decided) : decided), requester);
   }
 
-  const { result, snapshot, ...use } = await bySnapshot(question);
+  const { result, snapshot, ...use } = await (guardCall
+    ? decideAsGuard(question, guardCall, bySnapshot)
+    : bySnapshot(question));
   const answer = encodeAnswer(input, review, result);
   if (snapshot && answer.subject) Object.assign(answer.subject, { snapshot });
   return Object.assign(answer, requester, use);
+}
+
+async function bySource(question: EvaluationInput): Promise<{ readonly result: FinalOutcome | Undecided }> {
+  return { result: await decide(question) };
 }
 
 /** Encodes a decision as the response, and collects what the log says of it. */

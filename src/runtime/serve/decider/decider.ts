@@ -4,7 +4,7 @@
  */
 
 import { Work } from '#engine/values';
-import type { Pair } from '#engine/webhook';
+import { entryOfGuard, type Pair } from '#engine/webhook';
 import { type LoadPolicies, loadEngine, MAX_STEPS, PROBE_REGISTRIES } from '#runtime/admission';
 import { BundleError, unpackedSize } from '#runtime/bundle';
 import {
@@ -288,7 +288,9 @@ async function decideTask<Answer extends AnswerDetails>(
   }
 
   // Put the question together. Its work ends at the limit of steps, or at the deadline.
-  const engine = bundle.engineFor(task, now());
+  const guarded = phase === 'mutate' ? entryOfGuard(task.entry) : undefined;
+  const called = bundle.engineFor(task, now());
+  const engine = guarded === undefined ? called : bundle.engineFor({ ...task, entry: guarded }, now());
   const work = new Work(task.maxSteps ?? MAX_STEPS, () => now() > deadline);
   const webhook = { isStrict: engine.isStrict, failsOpen };
   const decideByStored = task.isTrial ? decideInTrial : decideBySnapshot;
@@ -302,6 +304,7 @@ async function decideTask<Answer extends AnswerDetails>(
     listsMatches,
     failsOpen,
     isGuarded: task.isGuarded,
+    guardCall: guarded === undefined ? undefined : { failing: called, isStrict: engine.isStrict },
     pair: task.pair,
     fingerprint: engine.fingerprint,
     images: bundle.attestors && images.source(fetchDeadline, task.images),

@@ -18,6 +18,7 @@ const NOW = '2026-01-01T00:00:00Z';
 const OLD = '2025-12-31T00:00:00Z';
 const ROUTING = 'a'.repeat(24);
 const GUARDED = `routing-${ROUTING}.open.guarded`;
+const GUARD = `routing-${ROUTING}.guard.fail`;
 
 const OF_NAMESPACE = 'namespaceObject.metadata.labels.team';
 const lacks = (name) => `!object.metadata.?annotations.${name}.hasValue()`;
@@ -114,13 +115,29 @@ it.each([
   ["no guard follows in postern's namespace", around(strict()), { factsTime: OLD, place: 'postern' }, 'abcd'],
   ['nor a call without the word', around(strict()), { caller: `routing-${ROUTING}.open` }, 'acd'],
   [
-    'the guard runs only the policies with `Fail`',
+    'the guard runs all policies if one with `Fail` patches',
     around(strict()),
-    { factsTime: NOW, caller: `routing-${ROUTING}.fail` },
-    'bc',
+    { factsTime: NOW, caller: GUARD },
+    'abcd',
   ],
+  [
+    'it runs no other if none does',
+    [marking('a', 'Ignore'), strict(when('false'))],
+    { factsTime: NOW, caller: GUARD },
+    '',
+  ],
+  ['it skips an undecided `Ignore` mutation', around(marking('b', 'Ignore', OF_NAMESPACE)), { caller: GUARD }, 'acd'],
 ])('%s', async (_, manifests, given, patched) => {
   expect(await answerOf(manifests, given)).toMatchObject({ allowed: true, patched });
+});
+
+it('the guard does not undo what a later `Ignore` mutation has written over a `Fail` one', async () => {
+  const overwriting = marking('b', 'Ignore', "'x'", {
+    spec: { mutations: marking('a', '', "'late'")[0].spec.mutations },
+  });
+  const { patch } = await answerOf([marking('a', 'Fail', "'early'"), overwriting], { caller: GUARD });
+
+  expect(JSON.parse(atob(patch))).toMatchObject([{ value: { a: 'late' } }]);
 });
 
 describe('in a trial, for a namespace that is in no file', () => {
