@@ -86,6 +86,8 @@ describe.skipIf(!helm)('a cluster as 0.9.0 has left it', () => {
     await stage.reconcile();
     await stage.expectOpen();
     await stage.run(check);
+    // The API server reloads its native policies a moment later than its webhooks.
+    await soon(() => stage.run('kubectl create clusterrole postern-new --verb=get --resource=pods --dry-run=server'));
 
     await stage.startFunction();
     await stage.exportFiles();
@@ -201,6 +203,8 @@ it.skipIf(!helm)("a provider's changes to the sender are no drift, but an edit i
     JSONPatch{op: 'add', path: '${pod}/tolerations/0', value: {'key': 'kubernetes.io/arch', 'operator': 'Exists'}}]`;
   const provider = patching('provider', expression, { spec: { matchConstraints: { resourceRules } } });
   await stage.cluster.kubectl(['create', '-f', '-'], listOf(provider));
+  // The policy fails for a Deployment without tolerations, which shows that it is in force.
+  await soon(() => stage.run('kubectl create deployment web --image=web:1 --dry-run=server', 1));
 
   const deployment = '-n postern deployment/postern-facts';
   const cpu = () => stage.run(`kubectl get ${deployment} -o 'jsonpath={..requests.cpu}'`);

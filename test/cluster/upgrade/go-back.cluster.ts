@@ -145,7 +145,9 @@ it(`from this tree to ${LAST_RELEASE.version}`, async ({ skip }) => {
   await expectVerdicts('the older webhooks');
   expect(await hasGuard()).toBe(false);
 
+  // Here the function is gone for a moment, which the sender would report until its next audit.
   await deployFunction();
+  await restartSender(older);
   await expectEnforcing(older);
 
   await withoutCluster(withCommand(older, [...STEPS.slice(2).flat(), 'verify']));
