@@ -147,8 +147,9 @@ it('gets exact rights, passes a prefilter, and is never native', () => {
     { kind: 'Role', metadata: { namespace: 'a' }, rules: [{ verbs: ['get'], resourceNames: ['x'] }] },
   ]);
   expect(judgeOf(compiled).sent(request, 'validate').calls).toHaveLength(1);
-  for (const { leftOut } of [nativeFiles(compiled, '1.36'), nativeCopiesOf(compiled, '1.36', [])])
-    expect(leftOut).toEqual([expect.stringMatching(/^p: only the function has `resource\.Get`/)]);
+  const reason = 'p: only the function has `resource.Get`';
+  expect(nativeFiles(compiled, '1.36').leftOut).toEqual([reason]);
+  expect(nativeCopiesOf(compiled, '1.36', []).leftOut).toEqual([`${reason}. There is no way around that`]);
 });
 
 it('a stored bundle with look-ups opens', async () => {
