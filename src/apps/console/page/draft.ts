@@ -5,7 +5,7 @@ export interface Draft {
   readonly situation: FleetSituation;
   /** Whether somebody has written in the texts of `situation`, so that they exist nowhere else. */
   readonly isOwn: boolean;
-  /** Own texts that are no longer shown. The first comes back first. */
+  /** Texts that the user has written, and that something else has replaced. They are restored in this order. */
   readonly replaced: readonly FleetSituation[];
 }
 

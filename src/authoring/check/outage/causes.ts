@@ -146,7 +146,7 @@ export function explainRefusal(
     if (suspects.length === 0)
       return { reason, fix: `${fix}. If no policy changes the object, ${TOO_LARGE}: make it smaller` };
 
-    // Only mutations that say when they are needed match the object, so there is no binding to name.
+    // Each mutation that matches the object has a filter, so the fix need not name a binding without one.
     if (unfiltered.length === 0 && applying.length > 0) return { reason, fix };
 
     const names = someOf(suspects, 'bindings');
