@@ -13,7 +13,9 @@ import { listOf, openShell } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
 
 /** The commands of each numbered step that has any. `facts watch` is the sender, which `restartSender` runs. */
-const [SECTION] = readFileSync('docs/operate/upgrade.md', 'utf8').split('\n## Go back\n')[1].split('\n## ');
+const [SECTION] = readFileSync('docs/operate/upgrade.md', 'utf8')
+  .split('\n### Go back with a direct sync\n')[1]
+  .split('\n##');
 const STEPS = SECTION.match(/^\d\. .*(?:\n {3}.*)*/gm)
   .map((step) => step.match(/(?<=`postern )(?!facts watch)[^`]+/g) ?? [])
   .filter((commands) => commands.length > 0);
