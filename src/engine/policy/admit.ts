@@ -119,6 +119,9 @@ function runMutating(input: Input): Answer {
       return isCertain(result.errors, skipped, pass, input.set) ? denial : unlessSkipped(denial, skipped);
     }
 
+    const [firstSkipped] = skipped;
+    if (result.missesPatch && firstSkipped) return undecided(firstSkipped.cause, skipped);
+
     object = result.object;
     if (!result.changed) break;
   }

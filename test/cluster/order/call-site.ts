@@ -20,6 +20,8 @@ import { startNeighbours } from './neighbours.ts';
 
 const CONFIGURATIONS = 'apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
 const ROUTING = 'a'.repeat(24);
+const REFUSAL =
+  /failed calling webhook ".*mutation\.policy\.admission\.k8s\.io"|denied the request: .* was not decided/;
 const HOUR_MS = 3_600_000;
 
 /** `releases` has by name the `planRouting`, `configurationsOf`, `createApp` and `createDecider` of each. */
@@ -92,7 +94,7 @@ export async function openCallSite(releases) {
     const { status, text } = await client.send('POST', path, sent);
 
     const { metadata, spec, message } = JSON.parse(text);
-    if (status >= 300) expect(message).toMatch(/failed calling webhook ".*mutation\.policy\.admission\.k8s\.io"/);
+    if (status >= 300) expect(message).toMatch(REFUSAL);
     const stored = status < 300 ? { labels: metadata.labels, annotations: metadata.annotations, spec } : undefined;
     return { stored, calls: calls.get(key) ?? 0 };
   }

@@ -9,10 +9,11 @@ import { type GroupVersionKind, notFound, type Status, sameKind } from '#engine/
 import type { JsonObject } from '#engine/values';
 import { type Dispatch, namespaceFor } from '../evaluation/dispatch.ts';
 import { isInability } from '../facts/needs.ts';
+import type { MatchedAs } from '../matching/match-request.ts';
 import type { ObjectChange } from '../outcome.ts';
 import { Interrupted } from '../undecided.ts';
 import { findInvocations, type Invocation } from './find-invocations.ts';
-import { passEnder } from './guard.ts';
+import { type MissesPatch, missedPatchTest } from './guard.ts';
 import { type InvocationContext, invoke } from './invoke.ts';
 import type { PolicyError } from './policy-errors.ts';
 import type { Reinvocation } from './reinvocation.ts';
@@ -27,6 +28,8 @@ export interface MutatingResult {
   readonly status?: Status;
   /** Whether the object changed, so that a second pass is needed. */
   readonly changed: boolean;
+  /** The pass has ended at an undecided `Fail` policy that might patch (guard.ts). */
+  readonly missesPatch?: true;
 }
 
 /**
@@ -42,7 +45,7 @@ export function dispatchMutating(dispatch: Dispatch, reinvocation: Reinvocation,
   const errors: PolicyError[] = [];
   const invocations = findInvocations(dispatch, errors);
   const unchanged: MutatingResult = { object: attributes.object, errors, changed: false };
-  if (invocations.length === 0) return unchanged;
+  if (invocations.length === 0) return { ...unchanged, ...testEndOfPass(dispatch, missedPatchTest(dispatch)) };
 
   const readsNamespace = invocations.some(({ loaded }) => loaded.readsNamespace);
   const namespace = collector.attempt(() => namespaceFor(dispatch, readsNamespace));
@@ -58,7 +61,7 @@ export function dispatchMutating(dispatch: Dispatch, reinvocation: Reinvocation,
 }
 
 /** The fields of the result that running the invocations can set. */
-type PassEffects = Partial<Pick<MutatingResult, 'object' | 'status' | 'changed'>>;
+type PassEffects = Partial<Pick<MutatingResult, 'object' | 'status' | 'changed' | 'missesPatch'>>;
 
 /** A change that a policy made, with the version of the object in which it made it. */
 type VersionedChange = ObjectChange & { readonly target: VersionedObject };
@@ -71,13 +74,13 @@ function runInvocations(
 ): PassEffects {
   const { dispatch } = context;
   const objectInKind = versionCache(dispatch);
-  const endsPass = passEnder(dispatch);
+  const missesPatch = missedPatchTest(dispatch);
   const changes: VersionedChange[] = [];
   let lastTarget: VersionedObject | undefined;
 
   for (const invocation of invocations) {
     const target = interruptIfUndecidable(dispatch, invocation, () => objectInKind(invocation.as.kind));
-    if (endsPass?.(invocation, target)) break;
+    if (missesPatch?.(invocation, target)) return { missesPatch: true };
 
     const before = target.object;
     const result = interruptIfUndecidable(dispatch, invocation, () =>
@@ -97,6 +100,9 @@ function runInvocations(
     reinvocation.ran(invocation);
   }
 
+  const missed = testEndOfPass(dispatch, missesPatch, invocations.at(-1)?.as, objectInKind);
+  if (missed) return missed;
+
   // k8s: only the version that the last invocation mutated is written back to the request
   if (!lastTarget?.object || !lastTarget.isMutated) return { changed: changes.length > 0 };
 
@@ -107,6 +113,16 @@ function runInvocations(
     changes.filter(({ target }) => target === lastTarget),
   );
   return { changed: true, ...lastTarget.inRequestKind(lastTarget.object) };
+}
+
+/** Asks for the policies after the last invocation. `as` is the version of that, or else the request's own. */
+function testEndOfPass(
+  dispatch: Dispatch,
+  missesPatch: MissesPatch | undefined,
+  as: MatchedAs = dispatch.attributes,
+  objectInKind: (kind: GroupVersionKind) => VersionedObject = versionCache(dispatch),
+): PassEffects | undefined {
+  return missesPatch?.({ as }, objectInKind(as.kind)) ? { missesPatch: true } : undefined;
 }
 
 /** Appends changes to the journal of the request, which both passes share. */

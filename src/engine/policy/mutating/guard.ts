@@ -1,9 +1,10 @@
 /**
  * Keeps a mutation with `failurePolicy: Fail` from being skipped in a call that fails open.
  *
- * Such a call is followed by a *guard*: a webhook that fails closed, and gets each request that still needs a patch of
- * a `Fail` policy. If one of those cannot be decided, a later mutation's patch could make it look done, as a default
- * for the same field does. So the pass ends at its turn, and the guard tests the object that the policy would have seen.
+ * Such a call is followed by a *guard*: a webhook that fails closed, and refuses the request if the call has failed.
+ * The guard cannot stand in for a `Fail` policy that the call leaves undecided: a later patch can make its conditions
+ * false, and the API server may not call it at all, as after a reinvocation. So if such a policy might patch the object
+ * that it would have seen, the request has no partial outcome, and the function denies it.
  */
 import type { LoadedMutatingPolicy } from '../compiled/policy-set.ts';
 import { candidatePolicies, type Dispatch } from '../evaluation/dispatch.ts';
@@ -18,11 +19,14 @@ export interface Guard {
   readonly undecided: readonly Skipped[];
 }
 
-/** Whether the pass must end before this invocation, which would get `target`. Ask for each invocation, in order. */
-export type EndsPass = (next: Invocation, target: VersionedObject) => boolean;
+/** A point in the pass: before the policy `loaded`, or without one at the end. `as` is the version of the object there. */
+type Place = Pick<Invocation, 'as'> & Partial<Pick<Invocation, 'loaded'>>;
 
-/** Returns `undefined` if nothing can end the pass. Call it after the invocations have been found. */
-export function passEnder(dispatch: Dispatch): EndsPass | undefined {
+/** Whether an undecided `Fail` policy since the last place might patch `target`. Ask for each place, in order. */
+export type MissesPatch = (place: Place, target: VersionedObject) => boolean;
+
+/** Returns `undefined` if no patch can be missed. Call it after the invocations have been found. */
+export function missedPatchTest(dispatch: Dispatch): MissesPatch | undefined {
   const { isGuarded, skipped } = dispatch;
   if (!isGuarded || skipped.length === 0) return undefined;
 
@@ -36,7 +40,7 @@ export function passEnder(dispatch: Dispatch): EndsPass | undefined {
 
   let passedCount = 0;
   return (next, target) => {
-    const reachedCount = policies.indexOf(next.loaded) + 1;
+    const reachedCount = next.loaded ? policies.indexOf(next.loaded) + 1 : policies.length;
     const reached = policies.slice(passedCount, reachedCount);
     passedCount = reachedCount;
 

@@ -10,7 +10,7 @@
  */
 
 import type { AdmissionRequest } from '#engine/kubernetes';
-import type { DecisionRecord, Facts, Needs, Outcome, Phase, Undecided } from '#engine/policy';
+import type { DecisionRecord, Facts, Needs, Outcome, Phase, Skipped, Undecided } from '#engine/policy';
 import type { Work } from '#engine/values';
 import { decisionsOfCall, isSpared, type Pair } from '#engine/webhook';
 import type { Engine } from '#runtime/admission';
@@ -53,7 +53,7 @@ export interface AnswerInput {
   readonly work: Work;
   readonly source?: FactSource;
   readonly images?: ImageSource | undefined;
-  /** The cluster's routings, which show the permissions that a live `source` needs. */
+  /** The cluster's routings, which show the permissions that its facts need. */
   readonly routings?: RoutingScopes | undefined;
   /** Decides in place of `source`, for a cluster with snapshots. */
   readonly bySnapshot?: ((question: EvaluationInput) => Promise<SnapshotDecision>) | undefined;
@@ -65,8 +65,8 @@ export interface AnswerInput {
   readonly listsMatches?: boolean;
   /** Whether the API server admits the request when the call fails. */
   readonly failsOpen?: boolean;
-  /** Whether a webhook that fails closed follows the call, for the mutations with `failurePolicy: Fail`. */
-  readonly isGuarded?: boolean | undefined;
+  /** Set if a webhook that fails closed follows the call. It says which bindings are those of that webhook. */
+  readonly guarded?: ((binding: Skipped) => boolean) | undefined;
   /** Set if the call is that webhook's. */
   readonly guardCall?: GuardCall | undefined;
   /** Set if two webhooks, a closed and an open one, can get this request. Each then logs only its own decisions. */
@@ -99,7 +99,7 @@ export async function answerReview(input: AnswerInput): Promise<ReviewAnswer> {
 
   const { request } = review;
   const requester = { username: request.userInfo.username };
-  const guard = input.isGuarded && !isSpared(requester.username, request.namespace) ? { undecided: [] } : undefined;
+  const guard = isGuarded(input, request) ? { undecided: [] } : undefined;
   const question = { engine, phase, work, source, images, onNeeds, request, guard, access: carriedAccess?.(request) };
   if (!bySnapshot) {
     const decided = guardCall ? (await decideAsGuard(question, guardCall, bySource)).result : await decide(question);
@@ -113,6 +113,12 @@ export async function answerReview(input: AnswerInput): Promise<ReviewAnswer> {
   const answer = encodeAnswer(input, review, result);
   if (snapshot && answer.subject) Object.assign(answer.subject, { snapshot });
   return Object.assign(answer, requester, use);
+}
+
+/** Whether the call must not skip a mutation with `Fail`. It may for the requests that no outage refuses. */
+function isGuarded({ guarded, routings, bySnapshot }: AnswerInput, request: AdmissionRequest): boolean {
+  if (!guarded || isSpared(request.userInfo.username, request.namespace)) return false;
+  return !routings || !restoresPermissions(request, bySnapshot ? 'snapshot' : 'live', routings);
 }
 
 async function bySource(question: EvaluationInput): Promise<{ readonly result: FinalOutcome | Undecided }> {
@@ -211,6 +217,7 @@ const MOST_NAMED = 5;
 /**
  * Answers a review in which no binding denies, and some cannot be decided. That is an error 500, unless the webhook
  * fails open. An error would then admit the request anyway, so the other bindings' results are sent, with a warning.
+ * If the request would miss the patch of a `Fail` mutation, the error is sent as a denial (`policy/mutating/guard.ts`).
  */
 function answerUndecided(
   input: AnswerInput,
@@ -220,13 +227,16 @@ function answerUndecided(
 ): ReviewAnswer {
   const undecided = cutText(describeSkipped(skipped) || message);
 
-  if (!input.failsOpen || !partial)
+  if (!input.failsOpen || !partial) {
+    const missesPatch = skipped.some((binding) => input.guarded?.(binding)) && isGuarded(input, review.request);
     return {
       kind: 'undecided',
       findings: NO_FINDINGS,
       rejection: reject(500, undecided),
+      ...(missesPatch && { deniesWith: { apiVersion: review.apiVersion, uid: review.request.uid } }),
       subject: { ...subject, ...workloadIn(review.request), undecided },
     };
+  }
 
   const { auditAnnotations } = partial.verdict;
   const verdict = {

@@ -6,14 +6,14 @@
  * | `allowed`, `denied` | 200 | the verdict of the policies |
  * | `refused` | 200, denies | there is no verdict, for a cause that is no outage, such as a size limit or a lack of memory |
  * | `partial` | 200, admits | some bindings were not decided, no other denies, and the webhook fails open |
- * | `undecided` | 500 | some were not decided, and the webhook's `failurePolicy` applies |
+ * | `undecided` | 500 | some were not decided, and the webhook's `failurePolicy` applies, unless `deniesWith` is set |
  * | `error` | 4xx, 5xx | the policies did not run to an end: a wrong token, no bundle, an overload |
  * | `postponed` | 429 | the API server must call again. This does not count as a review |
  *
  * An answer must be plain data, because on Node it can come from another thread.
  */
 import type { Decision } from '#engine/policy';
-import type { PolicyPatch, Rejection } from '#runtime/admission';
+import type { PolicyPatch, Rejection, ReviewHead } from '#runtime/admission';
 import type { ReviewSubject } from '../telemetry/log.ts';
 import type { Waited } from '../telemetry/waits.ts';
 import type { SnapshotUse } from './snapshot-decision.ts';
@@ -29,6 +29,8 @@ type EncodedReply =
 export interface HttpError {
   readonly kind: 'undecided' | 'error' | 'postponed';
   readonly rejection: Rejection;
+  /** Set if the webhook fails open, but must not admit the request. The rejection is then sent as a denial. */
+  readonly deniesWith?: ReviewHead | undefined;
 }
 
 /** What single policies have done. The texts quote nothing of the object. */

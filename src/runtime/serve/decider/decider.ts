@@ -148,6 +148,9 @@ interface DeciderParts {
 /** A probe with less time left than this leaves the preparation of the policies to the next one. */
 const PREPARE_MS = 2_000;
 
+/** The time that the other mutations get after live facts have not come. More would cut off a slow API too early. */
+const PATCHING_MS = 200;
+
 /** Up to so many characters, a parsed review fits beside a full cache. */
 const LARGE_REVIEW_LENGTH = 1_000_000;
 /**
@@ -265,7 +268,7 @@ async function decideTask<Answer extends AnswerDetails>(
 
   // Choose where facts come from: the API of the cluster if the decider can ask it, and otherwise the snapshots.
   // A mutating call that fails open must still have time for the patches that need no facts.
-  const liveDeadline = failsOpen && phase === 'mutate' ? fetchDeadline : deadline;
+  const liveDeadline = failsOpen && phase === 'mutate' ? Math.max(fetchDeadline, deadline - PATCHING_MS) : deadline;
   const liveSource = facts?.live && live?.(cluster, facts.live, liveDeadline, { onWait });
   const storedFacts = facts && !liveSource ? { reference: facts, snapshot, kept, now: now() } : undefined;
 
@@ -303,14 +306,15 @@ async function decideTask<Answer extends AnswerDetails>(
     work,
     listsMatches,
     failsOpen,
-    isGuarded: task.isGuarded,
+    guarded: task.isGuarded && engine.isStrict,
     guardCall: guarded === undefined ? undefined : { failing: called, isStrict: engine.isStrict },
     pair: task.pair,
     fingerprint: engine.fingerprint,
     images: bundle.attestors && images.source(fetchDeadline, task.images),
     carriedAccess: engine.carriedAccess,
     bySnapshot: storedFacts && ((decoded) => decideByStored(decoded, storedFacts, webhook, task.routings)),
-    ...(liveSource && { source: liveSource, routings: task.routings }),
+    routings: task.routings,
+    ...(liveSource && { source: liveSource }),
   };
 
   // Answer it. If a first try has run out of steps, say so: the caller can repeat it with all of them.

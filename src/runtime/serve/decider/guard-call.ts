@@ -24,7 +24,8 @@ export async function decideAsGuard<Decision extends { readonly result: Decision
   const first = await decideOnce({ ...question, engine: failing });
   if (isUndecided(first.result) || first.result.outcome.patch.length === 0) return first;
 
-  const second = await decideOnce(question);
+  // With `guard`, this run treats old facts as the first call has: a policy with `Ignore` gets their last state.
+  const second = await decideOnce({ ...question, guard: { undecided: [] } });
   if (!isUndecided(second.result)) return second;
 
   // A policy with `Ignore` that cannot be decided is skipped, and refuses nothing.

@@ -62,9 +62,12 @@ export interface CallingWebhook {
 export async function decideBySnapshot(
   question: EvaluationInput,
   stored: StoredFacts,
-  { failsOpen, isStrict }: CallingWebhook,
+  webhook: CallingWebhook,
   routings: RoutingScopes = [],
 ): Promise<SnapshotDecision> {
+  const { isStrict } = webhook;
+  // A guard fails closed, but it repeats the call before it (`guard-call.ts`).
+  const failsOpen = webhook.failsOpen || question.guard !== undefined;
   const isRepair = restoresPermissions(question.request, 'snapshot', routings);
   const hasLastState = !stored.reference.isFromReserve && !isRepair;
   const mayUseLastState = ({ failure }: OldSource): boolean => hasLastState && (failsOpen || failure !== undefined);
@@ -82,11 +85,11 @@ export async function decideBySnapshot(
   let result = await decideWithUnknownRights({ ...question, source, onNeeds }, reads, isStrict);
   if (!reads.isRead || isDeniedBeforeFacts) return { result };
 
-  // A patch by the last state would satisfy the guard, so leave the strict bindings that need an old source to that.
+  // A mutation with `Fail` gets no last state, so decide again with those undecided that need an old source.
   if (reads.old && question.guard) {
-    const undecided = await undecidedWithoutOldSources(question, stored, isStrict);
-    if (undecided.length > 0)
-      result = await decideWithUnknownRights({ ...question, source, guard: { undecided } }, reads, isStrict);
+    const guard = { undecided: await undecidedWithoutOldSources(question, stored, isStrict) };
+    if (guard.undecided.length > 0)
+      result = await decideWithUnknownRights({ ...question, source, guard }, reads, isStrict);
   }
 
   // A denial that also holds without any facts does not depend on the snapshot either.
@@ -115,8 +118,9 @@ export async function decideBySnapshot(
   const snapshotUse = { lag: reads.lag, awaited };
 
   // If the namespace is missing, a strict binding denies. Anybody who may create a namespace can get ahead of the
-  // snapshot, so that must not count as an outage. A guard denies by itself, if the request needs that binding.
-  const strict = !isDenied && !question.guard && isUndecided(result) ? result.skipped?.find(isStrict) : undefined;
+  // snapshot, so that must not count as an outage. Before a guard, a partial outcome shows that no such binding is needed.
+  const undecided = !isDenied && isUndecided(result) ? result : undefined;
+  const strict = question.guard && undecided?.partial ? undefined : undecided?.skipped?.find(isStrict);
   return { result: strict ? { ...result, ...namespaceDenial(question, strict) } : result, snapshot, snapshotUse };
 }
 

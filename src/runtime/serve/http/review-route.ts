@@ -7,7 +7,7 @@
  */
 import type { Context, MiddlewareHandler } from 'hono';
 import { parseCaller } from '#engine/webhook';
-import { NOT_FOUND, rejectionResponse } from '#runtime/admission';
+import { encodeDenial, NOT_FOUND, rejectionResponse } from '#runtime/admission';
 import { orAfter } from '#runtime/facts';
 import { deadlineOf } from '../deadline.ts';
 import { isHttpError } from '../decider/answer.ts';
@@ -134,8 +134,11 @@ async function waitForWrites(writes: Promise<unknown>, limitMs: number): Promise
 }
 
 function responseOf({ platform }: Instance, result: ReviewResult): Response {
-  if (isHttpError(result)) return rejectionResponse(result.rejection);
-
   const headers = { 'content-type': 'application/json', 'cache-control': 'no-store' };
-  return platform.verdictResponse?.(result.body, headers) ?? new Response(result.body, { headers });
+  const verdict = (body: string): Response =>
+    platform.verdictResponse?.(body, headers) ?? new Response(body, { headers });
+  if (!isHttpError(result)) return verdict(result.body);
+
+  const { rejection, deniesWith } = result;
+  return deniesWith ? verdict(encodeDenial(deniesWith, rejection)) : rejectionResponse(rejection);
 }

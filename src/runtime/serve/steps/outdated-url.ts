@@ -22,7 +22,10 @@ export function hasOutdatedUrl(state: ClusterState | undefined, review: WebhookC
 
 /** Keeps only the verdict and the patch of an answer. Clients act on the code and the reason of a denial. */
 export function withoutTexts(result: ReviewResult): ReviewResult {
-  if (isHttpError(result)) return { kind: result.kind, rejection: { ...result.rejection, message: OUTDATED } };
+  if (isHttpError(result)) {
+    const { kind, rejection, deniesWith } = result;
+    return { kind, rejection: { ...rejection, message: OUTDATED }, deniesWith };
+  }
 
   const { response, ...review } = JSON.parse(result.body);
   const { uid, allowed, patch, patchType } = response;

@@ -1,7 +1,8 @@
-/** The call that a guard follows applies all patches that it can, and leaves an undecided `Fail` mutation to the guard. */
+/** The call that a guard follows applies all patches that it can, and denies if it would miss that of a `Fail` mutation. */
 import { describe, expect, it } from 'vitest';
 import { encodeBundle, publish } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
+import { withoutTexts } from '#runtime/serve/steps/outdated-url.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import {
   compile,
@@ -33,7 +34,7 @@ const strict = (spec, more) => marking('b', 'Fail', OF_NAMESPACE, { spec, ...mor
 /** Sends a ConfigMap. `factsTime` is the date of the snapshot, and without it there is none. */
 async function answerOf(
   manifests,
-  { factsTime, caller = GUARDED, name = 'web', place = 'shop', namespaces = [place] },
+  { factsTime, caller = GUARDED, name = 'web', place = 'shop', namespaces = [place], snapshot = {} },
 ) {
   const store = memoryStore();
   const bundle = await encodeBundle({ compiled: compile(manifests) });
@@ -42,22 +43,30 @@ async function answerOf(
   await putCluster(store, 'prod', [TOKEN], { routings, facts: { source: 'snapshot', maxAgeSeconds: 60 } });
   if (factsTime)
     await putFacts(store, 'prod', {
+      ...snapshot,
       time: factsTime,
       namespaces: namespaces.map((one) => namespace(one, { team: 'red' })),
     });
 
   const { post } = await testApp({ store, decider: createDecider({ now: () => Date.parse(NOW) }) });
-  const { kind, resource, ...request } = requestOf(object('ConfigMap', name, place));
-  const body = review({ ...request, kind, resource, requestKind: kind, requestResource: resource });
-  const { response } = await (await post(`${MUTATE}/${caller}`, body)).json();
+  const reply = await post(`${MUTATE}/${caller}`, reviewOf(name, place));
+  if (!reply.ok) return { refusal: await reply.text() };
 
-  const [operation] = JSON.parse(atob(response.patch ?? btoa('[]')));
-  return {
-    ...response,
-    patched: Object.keys(operation?.value ?? {})
-      .sort()
-      .join(''),
-  };
+  const { response } = await reply.json();
+  return { ...response, patched: patchedIn(response) };
+}
+
+function reviewOf(name, place) {
+  const { kind, resource, ...request } = requestOf(object('ConfigMap', name, place));
+  return review({ ...request, kind, resource, requestKind: kind, requestResource: resource });
+}
+
+/** The names of the annotations that a response sets. */
+function patchedIn({ patch = btoa('[]') }) {
+  const [operation] = JSON.parse(atob(patch));
+  return Object.keys(operation?.value ?? {})
+    .sort()
+    .join('');
 }
 
 const EXCEPTED = exception('web', {
@@ -76,13 +85,26 @@ describe.each([
   ['stale facts', OLD],
 ])('with %s', (_, factsTime) => {
   it.each([
-    ['has no condition', [strict()], 'a'],
-    ['is needed', [strict(when(lacks('b')))], 'a'],
-    ['is needed through an earlier patch', [strict(when(`!(${lacks('a')})`))], 'a'],
-    ['is needed until a later patch', [strict(when(lacks('d')))], 'a'],
-    ['is needed by its variable', [strict(needsPatch(lacks('d')))], 'a'],
-    ['has a variable that needs the fact', [strict(needsPatch('namespaceObject != null'))], 'a'],
-    ['has a condition about a param of the cluster', [withClusterParam('params != null')], 'a'],
+    ['has no condition', [strict()]],
+    ['is needed', [strict(when(lacks('b')))]],
+    ['is needed through an earlier patch', [strict(when(`!(${lacks('a')})`))]],
+    ['is needed until a later patch', [strict(when(lacks('d')))]],
+    ['is needed by its variable', [strict(needsPatch(lacks('d')))]],
+    ['has a variable that needs the fact', [strict(needsPatch('namespaceObject != null'))]],
+    ['has a condition about a param of the cluster', [withClusterParam('params != null')]],
+  ])('a `Fail` mutation that %s denies', async (_, middle) => {
+    const denial = { allowed: false, status: { code: 500, message: expect.stringMatching(/'b'.* was not decided/) } };
+    expect(await answerOf(around(...middle), { factsTime })).toMatchObject(denial);
+  });
+
+  it.each([
+    ['comes last', [marking('a', 'Ignore'), strict()]],
+    ['is the only one', [strict()]],
+  ])('so does one that %s', async (_, manifests) => {
+    expect(await answerOf(manifests, { factsTime })).toMatchObject({ allowed: false });
+  });
+
+  it.each([
     ['is not needed', [strict(when("object.metadata.name == 'other'"))], 'acd'],
     ['is not needed after an earlier patch', [strict(when(lacks('a')))], 'acd'],
     ['is not needed by its variable', [strict(needsPatch("object.metadata.name == 'other'"))], 'acd'],
@@ -126,6 +148,12 @@ it.each([
     { factsTime: NOW, caller: GUARD },
     '',
   ],
+  [
+    'it gives an `Ignore` mutation the last state, as the call before it has',
+    around(marking('b', 'Ignore', OF_NAMESPACE)),
+    { factsTime: OLD, caller: GUARD },
+    'abcd',
+  ],
   ['it skips an undecided `Ignore` mutation', around(marking('b', 'Ignore', OF_NAMESPACE)), { caller: GUARD }, 'acd'],
 ])('%s', async (_, manifests, given, patched) => {
   expect(await answerOf(manifests, given)).toMatchObject({ allowed: true, patched });
@@ -138,6 +166,50 @@ it('the guard does not undo what a later `Ignore` mutation has written over a `F
   const { patch } = await answerOf([marking('a', 'Fail', "'early'"), overwriting], { caller: GUARD });
 
   expect(JSON.parse(atob(patch))).toMatchObject([{ value: { a: 'late' } }]);
+});
+
+it('the guard gives no `Fail` mutation the last state', async () => {
+  const { refusal } = await answerOf(around(strict()), { factsTime: OLD, caller: GUARD });
+  expect(refusal).toMatch(/policy 'b'.* was not decided/);
+});
+
+it.each([
+  ['is slow', 4_000, 'abcd'],
+  ['hangs', 60_000, 'acd'],
+])('an API that %s costs no patch that can be made in time', async (_, delayMs, patched) => {
+  let time = 0;
+  const connectApi = () => async (call) => {
+    time += Math.min(delayMs, call.timeoutMs + 1);
+    if (delayMs > call.timeoutMs) throw new Error('timed out');
+    return { status: 200, text: JSON.stringify(namespace('shop', { team: 'red' })) };
+  };
+  const decider = createDecider({ now: () => time, connectApi });
+  const { digest, bytes } = await encodeBundle({ compiled: compile(around(marking('b', 'Ignore', OF_NAMESPACE))) });
+  await decider.loadBundle(digest, bytes);
+
+  const call = { cluster: 'prod', phase: 'mutate', failsOpen: true, isGuarded: true, budgetMs: 4_500 };
+  const { body } = await decider.decide({ ...call, digest, facts: { live: {} }, text: reviewOf('web', 'shop') });
+
+  expect(patchedIn(JSON.parse(body).response)).toBe(patched);
+  expect(time).toBeLessThan(4_500);
+});
+
+it.each([
+  ['needs', strict(), { allowed: false, status: { code: 403, message: expect.stringContaining('try again') } }],
+  ['does not need', strict(when('false')), { allowed: true, patched: 'acd' }],
+])('in a namespace that the facts lack, a request that %s a `Fail` mutation', async (_, middle, expected) => {
+  const caller = `${GUARDED}?timeout=1s`;
+  const snapshot = { facts: 2, scope: { namespaces: true, access: false, params: [] }, created: {} };
+
+  expect(await answerOf(around(middle), { factsTime: NOW, namespaces: [], snapshot, caller })).toMatchObject(expected);
+});
+
+it('a URL whose suffix has ended hides the reason, and still denies', async () => {
+  const denied = { kind: 'undecided', rejection: { code: 500, message: 'secret' }, deniesWith: { uid: 'u' } };
+  const hidden = withoutTexts(denied);
+
+  expect(hidden.deniesWith).toEqual({ uid: 'u' });
+  expect(hidden.rejection.message).not.toContain('secret');
 });
 
 describe('in a trial, for a namespace that is in no file', () => {
