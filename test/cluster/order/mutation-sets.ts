@@ -26,6 +26,11 @@ const CHANGES = [
       patch: `Object{spec: Object.spec{containers: object.spec.containers.map(c, ${lacks}, Object.spec.containers{name: c.name, ${field}: '/of/' + ${value}})}}`,
     };
   },
+  // This one writes over the value of a rival, so each of the two is still needed after the other.
+  (value, _, name) => ({
+    isNeeded: `!object.metadata.?labels.zone.orValue('').startsWith('${name}.')`,
+    patch: `Object{metadata: Object.metadata{labels: {'zone': '${name}.' + ${value}}}}`,
+  }),
 ];
 
 /** The ways in which a policy can say when it is needed. */
@@ -49,7 +54,7 @@ function randomMutation(name, failurePolicy, choose) {
   const readsFacts = choose.chance(0.35);
   const ofLabel = `object.metadata.?labels.${choose.pick(LABELS)}.orValue('${name}')`;
   const value = readsFacts ? `${OF_NAMESPACE} + '-${name}'` : choose.pick([`'${name}'`, `'${name}'`, ofLabel]);
-  const { expression, ...tests } = choose.pick([STYLES[0], ...STYLES])(choose.pick(CHANGES)(value, choose));
+  const { expression, ...tests } = choose.pick([STYLES[0], ...STYLES])(choose.pick(CHANGES)(value, choose, name));
 
   const spec = {
     failurePolicy,

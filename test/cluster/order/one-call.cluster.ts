@@ -105,8 +105,41 @@ it.each([true, false])('a later `Ignore` mutation writes over a `Fail` one, with
   for (const sent of [PLAIN, IN_MESH]) expect((await create(sent)).stored.spec.hostname).toBe('late');
 });
 
+it.each([
+  ['a condition', [{ name: 'needed', expression: 'object.spec.containers.exists(c, !has(c.workingDir))' }]],
+  ['no condition', []],
+])('a later sidecar gets the patch of an `Ignore` mutation with %s', async (_, matchConditions) => {
+  const spec = { reinvocationPolicy: 'IfNeeded' };
+  const lacksHostname = [{ name: 'needed', expression: '!has(object.spec.hostname)' }];
+  const containers = "object.spec.containers.map(c, Object.spec.containers{name: c.name, workingDir: '/work'})";
+  const expression = `Object{spec: Object.spec{containers: ${containers}}}`;
+  const mutations = [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }];
+  const compiled = compile([
+    patching('host', add('/spec/hostname', "'host'"), {
+      resources: ['pods'],
+      spec: { ...spec, failurePolicy: 'Fail', matchConditions: lacksHostname },
+    }),
+    mutation('working-dir', '', {
+      resources: ['pods'],
+      spec: { ...spec, failurePolicy: 'Ignore', matchConditions, mutations },
+    }),
+  ]);
+  const { routing, create } = await site.install({ compiled, release: 'now' });
+  await site.waitForWebhooks();
+
+  const { stored } = await create(IN_MESH);
+
+  expect(hasGuards(routing.entries)).toBe(true);
+  expect(stored.spec).toMatchObject({
+    hostname: 'host',
+    containers: [{ workingDir: '/work' }, { workingDir: '/work' }],
+  });
+});
+
+/** No prefilter; `Never` and selectors; rivals that overwrite each other; and a guard that a sidecar does not need. */
+const FEW_SEEDS = [1, 3, 9, 11];
 const FIRST_SEED = Number(process.env['POSTERN_TEST_SEED'] ?? 1);
-const SEEDS = Array.from({ length: RUNS_ALL ? 60 : 4 }, (_, index) => FIRST_SEED + index);
+const SEEDS = RUNS_ALL ? Array.from({ length: 60 }, (_, index) => FIRST_SEED + index) : FEW_SEEDS;
 const DONE = { workingDir: '/of/own', terminationMessagePath: '/of/own' };
 const PODS = [
   PLAIN,
@@ -132,6 +165,11 @@ function withAnyRival(stored) {
 
 const isUnconditional = ({ matchConditions, variables }) => matchConditions.length + variables.length === 0;
 
+/** Whether a rival has written over the label of this mutation, whose condition is then still true. */
+function isOverwritten({ name, mutations }, stored) {
+  return JSON.stringify(mutations).includes("'zone'") && !stored.labels?.zone?.startsWith(`${name}.`);
+}
+
 it.for(SEEDS)('the random set %i gives the Pods of the last release', async (seed, { skip }) => {
   if (!old) skip();
   const { manifests, prefilter } = randomMutationSet(seed);
@@ -143,7 +181,6 @@ it.for(SEEDS)('the random set %i gives the Pods of the last release', async (see
   await site.waitForWebhooks();
   const wasShared = places['old up'].routing.entries.some(({ isMixed }) => isMixed);
   const strict = compiled.mutating.filter(({ failurePolicy }) => failurePolicy === 'Fail');
-  const alwaysCallsGuard = !prefilter || strict.some(isUnconditional);
 
   const compare = async (sent) => {
     const create = async ([name, place]) => [name, await place.create(sent)];
@@ -152,6 +189,10 @@ it.for(SEEDS)('the random set %i gives the Pods of the last release', async (see
     const where = `${sent.metadata.name} of ${JSON.stringify(manifests)}`;
 
     expect(stored('now up'), where).toBeDefined();
+    // The API server cannot tell that the patches of `Fail` mutations are done, and so calls the guard too.
+    const alwaysCallsGuard =
+      !prefilter || strict.some((policy) => isUnconditional(policy) || isOverwritten(policy, stored('now up')));
+
     expect(withAnyRival(stored('now up')), where).toEqual(withAnyRival(stored('separate')));
     for (const state of ['stopped', 'hanging']) expect(stored(`now ${state}`), where).toEqual(stored(`old ${state}`));
 
