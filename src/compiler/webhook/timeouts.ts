@@ -120,7 +120,7 @@ function fewerCallsText({ mutateFirst }: TimedRouting, { calls }: CallChain<Wait
   if (hasOneName) return 'give the mutations `reinvocationPolicy: Never`, if they need not see what other webhooks add';
   return entries.some(({ webhook }) => webhook.reinvocationPolicy !== 'IfNeeded')
     ? 'give all mutations `reinvocationPolicy: IfNeeded`, so that they share a call'
-    : 'give the mutations the same API versions and `authorizer` conditions, so that they share a call';
+    : 'give the mutations the same API versions and `authorizer` conditions, and sync with an up-to-date function, so that they share a call';
 }
 
 function fewerSelectorsText(entries: readonly RoutingEntry[]): string {

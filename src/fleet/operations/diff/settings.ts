@@ -178,20 +178,21 @@ function namespaceChanges(old: SettingsSide, next: SettingsSide): readonly Setti
   const excludedAfter = excludedNamespacesOf(routingOptionsOf(next.connection));
   const hasSender = old.connection.record.hasSender || next.connection.record.hasSender;
   // The sender's namespace comes and goes with the sender, not with a setting.
-  const pending = (name: string): string | undefined =>
-    hasSender && name === OWN_NAMESPACE
-      ? undefined
-      : `it still excludes the namespaces ${excludedBefore.join(', ') || 'none'}`;
+  const pending = (name: string, text: string): string | undefined =>
+    hasSender && name === OWN_NAMESPACE ? undefined : text;
   return [
     ...excludedAfter
       .filter((namespace) => !excludedBefore.includes(namespace))
       .map((namespace) => ({
         text: `exclude the namespace ${namespace} from all policies`,
-        pending: pending(namespace),
+        pending: pending(namespace, `it does not exclude the namespace ${namespace} yet`),
       })),
     ...excludedBefore
       .filter((namespace) => !excludedAfter.includes(namespace))
-      .map((namespace) => ({ text: `enforce policies in the namespace ${namespace}`, pending: pending(namespace) })),
+      .map((namespace) => ({
+        text: `enforce policies in the namespace ${namespace}`,
+        pending: pending(namespace, `it still excludes the namespace ${namespace}`),
+      })),
   ];
 }
 

@@ -93,6 +93,8 @@ export interface Installed {
   readonly routings: readonly (string | undefined)[];
   /** The suffixes in the URLs, each once, with `''` for none. The probe's URL has none, and does not count. */
   readonly suffixes: readonly string[];
+  /** Set if a URL says that a guard follows its call. */
+  readonly hasGuards?: true;
   /** The other cluster's name, if the configuration `postern` calls the function in the name of another cluster. */
   readonly otherName: string | undefined;
   /** The address that the configuration `postern-preflight` calls, while that exists. */
@@ -160,6 +162,7 @@ export function installedAmong(all: readonly WebhookConfiguration[], name: strin
     tokenDigests: [...new Set(clusterCalls.map(({ token }) => (isDigest(token) ? token : tokenDigest(token))))],
     routings: [...new Set(clusterCalls.map(({ routing }) => routing))],
     suffixes: [...new Set(clusterCalls.flatMap(({ entry, suffix = '' }) => (entry === PROBE ? [] : [suffix])))],
+    ...(clusterCalls.some(({ isGuarded }) => isGuarded) && { hasGuards: true }),
     otherName: calls.find(({ cluster, configuration }) => cluster !== name && configuration.metadata.name === 'postern')
       ?.cluster,
     preflightAddress: webhookEndpointOf(all.filter(({ metadata }) => metadata.name === PREFLIGHT))?.address,

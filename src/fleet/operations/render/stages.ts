@@ -15,6 +15,7 @@ import type { AcceptedCredentials } from './credentials.ts';
 import { type Preconditions, type RenderInput, wantedSettings } from './input.ts';
 import { copyStageOf } from './local-copy.ts';
 import { waitsForNativeCopies } from './mutation-order.ts';
+import { awaitedCopyText } from './separate-calls.ts';
 
 export interface Stage {
   /**
@@ -40,6 +41,7 @@ export function stageOf(
   connection: Connection,
   credentials: AcceptedCredentials,
   { id, routing: { facts } }: MadeRouting,
+  hasSeparateCalls: boolean,
 ): Stage {
   const { request, given } = input;
   const needed = providedScope([{ facts }], connection.secretParams);
@@ -53,6 +55,7 @@ export function stageOf(
     credentials.waitsFor,
     given.heldBack?.waitsFor,
     copyStageOf(input).waitsFor,
+    hasSeparateCalls && awaitedCopyText(input),
     waitsForNativeCopies(input) && 'its new native policies to be applied, before `mutateFirst` takes effect',
   ];
   return {

@@ -5,7 +5,7 @@ import { referenceText } from '#cluster-client';
 import { PROBE_WEBHOOK } from '#compiler/webhook';
 import { missingDefaults, storedWebhookSettings, wayOf } from '#fleet/project';
 import type { ProbeReport } from '#runtime/admission';
-import { isInEffect, pinFor } from '#runtime/bundle';
+import { FIRST_FORMAT, isInEffect, pinFor } from '#runtime/bundle';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
 import { expectedDefaults } from '../documents/defaults.ts';
 import { hasEndedSuffix } from '../documents/suffixes.ts';
@@ -110,6 +110,10 @@ function problemInWebhooks(
   if (hasEndedSuffix(connectionOf(name, cluster).record, installed.suffixes))
     return failing(
       `its URLs are out of date, as after a restore, so its users see no messages and violations leave no records: ${restoreFix(state)}`,
+    );
+  if (installed.hasGuards && report?.format !== undefined && report.format < FIRST_FORMAT.guards)
+    return failing(
+      'the function that it calls is older than its webhooks, and can skip a mutation with `Fail`: deploy this version, or run `postern sync`',
     );
   if (hasBothNames(installed))
     return pending(`its mutations run twice, in the configurations ${FIRST} and postern: ${fix}`);

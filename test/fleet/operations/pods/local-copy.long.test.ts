@@ -66,18 +66,28 @@ it('mutations share a call once the copy has reported that it can answer one, wh
   const mixed = ['Fail', 'Ignore'].map((failurePolicy) =>
     mutation(failurePolicy.toLowerCase(), "'x'", { spec: { failurePolicy, reinvocationPolicy: 'IfNeeded' } }),
   );
-  const syncAfterReport = async (server) => {
+  const syncAfterReport = async (server, request) => {
     await fleet.reportFormats({ server });
-    const { diagnostics } = await sync([...MAPS, ...mixed]);
+    const { diagnostics, waiting } = await fleet.sync([...MAPS, ...mixed], request);
+    await fleet.deliver();
     const isShared = JSON.stringify([...prod.objects.values()]).includes('.guarded');
-    return { isShared, warning: diagnostics.find(({ code }) => code === 'separate-calls')?.message };
+    return { isShared, waiting, warning: diagnostics.find(({ code }) => code === 'separate-calls')?.message };
   };
   await sync();
   await startCopy();
   await sync();
 
-  expect(await syncAfterReport(11)).toEqual({ isShared: false, warning: expect.stringContaining('copy is too old') });
-  expect(await syncAfterReport(12)).toEqual({ isShared: true });
+  const waits = { isShared: false, waiting: expect.stringContaining('its local copy to run the `image`') };
+  expect(await syncAfterReport(11)).toEqual({ ...waits, warning: expect.stringContaining('copy is too old') });
+  // The workflow repeats such a sync while a cluster waits.
+  expect(await syncAfterReport(11, { noPublish: true })).toEqual(waits);
+  expect(await syncAfterReport(12, { noPublish: true })).toEqual({ isShared: true });
+
+  // The copy alone goes back.
+  await fleet.reportFormats({ server: 11 });
+  expect(await fleet.status()).toMatchObject({ state: 'failing', reason: expect.stringContaining('older than its') });
+  await fleet.reportFormats({ server: 12 });
+  expect((await fleet.status()).state).toBe('enforcing');
 });
 
 describe('a change', () => {

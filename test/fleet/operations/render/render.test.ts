@@ -184,7 +184,7 @@ describe('diff', () => {
       'an excluded namespace',
       { settings: { excludedNamespaces: ['kube-system', 'kube-node-lease', 'a'] } },
       ['exclude the namespace a from all policies', APPLY],
-      ['it still excludes the namespaces kube-system, kube-node-lease'],
+      ['it does not exclude the namespace a yet'],
     ],
   ])('of %s', async (_, change, lines, pending) => {
     const old = rendered({});
