@@ -2,11 +2,10 @@
 
 import { type ExitCode, type Io, markdownCell, oneLine, paint, patchLines, someOf, wrap } from '#authoring/output';
 import { plural } from '#engine/values';
-import { isSecret } from '#runtime/facts';
 import { assumptionNote } from './judge/assumed-namespace.ts';
 import { type JudgePolicies, setupFor } from './judge/judge.ts';
 import { judgeBoth } from './judge/judge-both.ts';
-import { hasSecretParam, type PatchChange } from './judge/patch-changes.ts';
+import type { PatchChange } from './judge/patch-changes.ts';
 import { patchLineOf, patchRows } from './reports/patch-rows.ts';
 import { json, skippedRow } from './reports/reports.ts';
 import { nameWithPlace, skippedCount, skippedText } from './reports/text-report.ts';
@@ -16,7 +15,6 @@ import {
   isFailure,
   isSkipped,
   type Judged,
-  type ObjectToJudge,
   type ResultStatus,
   reportCopy,
   resultStatus,
@@ -65,8 +63,8 @@ export async function comparePolicySets(
       assumptions.add(was.assumedNamespace ? was : now);
       if (answerLines(was).join('\n') !== answerLines(now).join('\n'))
         changes.push({
-          was: reportable(was, subject, before),
-          now: reportable(now, subject, after),
+          was: reportable(was, before),
+          now: reportable(now, after),
           patchChanges: patchChanges(),
         });
       else if (resultStatus(now) === 'unchecked') skips.push(asUnchecked(now));
@@ -85,17 +83,10 @@ function asUnchecked({ name, subject, findings }: Judged): SkippedInput {
   return skipped('unchecked', findings.filter(isFailure).map(formatFinding).join('; '), subject.place, name);
 }
 
-/**
- * Hides values of patches if the report must not quote a cluster's objects: all in the patches of dependents, and those
- * in the object's own patch if they can come from a Secret.
- */
-function reportable(judged: Judged, subject: ObjectToJudge | SkippedInput, policies: JudgePolicies): Judged {
-  if (!policies.withoutDetails) return judged;
-
-  const hidden = reportCopy(judged, policies);
-  if (isSkipped(hidden) || isSkipped(subject)) return judged;
-  const canCopySecret = isSecret(subject.object) || hasSecretParam(policies.compiled, subject.resource);
-  return canCopySecret ? hidden : { ...judged, dependentPatches: hidden.dependentPatches ?? [] };
+/** Hides the values of patches if the report must not quote a cluster's objects. `patchChanges` has those that it may. */
+function reportable(judged: Judged, policies: JudgePolicies): Judged {
+  const copy = policies.withoutDetails ? reportCopy(judged, policies) : judged;
+  return isSkipped(copy) ? judged : copy;
 }
 
 function verdictLines({ result, findings }: Judged): readonly string[] {

@@ -43,11 +43,11 @@ const MAX_VALUE_BYTES = 1_000;
 
 /**
  * Lists the fields that the mutations of `now` leave otherwise than those of `was`. With `isPublic`, the values have no
- * free text, and are hidden altogether if they can come from a Secret.
+ * free text, and are hidden altogether if they can come from a Secret. A Secret's own data is always hidden.
  */
 export function findPatchChanges(was: JudgedSide, now: JudgedSide, isPublic: boolean): readonly PatchChange[] {
   const showPublic: ShowField = [was, now].some(touchesSecret) ? () => undefined : withIdentifiersOnly;
-  const show: ShowField = isPublic ? showPublic : ({ object }, path) => readField(object, path);
+  const show: ShowField = isPublic ? showPublic : withoutSecretData;
 
   const counterparts = groupBy(was.requests, roleOf);
   const changes = [...groupBy(now.requests, roleOf)].flatMap(([role, requests]) =>
@@ -67,11 +67,11 @@ export function distinctPatchChanges(changes: readonly PatchChange[]): readonly 
  * Whether a mutation for this resource has a Secret as its param. Any value of a patch can then be the Secret's,
  * because a later mutation can copy it to another field. Look-ups do not count, since they cannot read Secrets.
  */
-export function hasSecretParam({ mutating }: CompiledPolicies, resource: string | undefined): boolean {
+function hasSecretParam({ mutating }: CompiledPolicies, resource: string): boolean {
   const withSecret = mutating.filter(({ paramKind }) => paramKind && isSecret(paramKind));
   // API groups are not compared, because a rule can match an object through an equivalent resource of another group.
   const resources = boundRules({ mutating: withSecret }).flatMap((rule) => rule.resources ?? []);
-  return resources.some((entry) => resource === undefined || resourceCovers(entry, resource, ''));
+  return resources.some((entry) => resourceCovers(entry, resource, ''));
 }
 
 /** It counts for all requests, because a Pod has what a mutation has written into its workload's template. */
@@ -124,6 +124,10 @@ function responsiblePolicies(was: ReadonlyMap<string, string>, now: ReadonlyMap<
   const all = [...new Set([...was.keys(), ...now.keys()])].sort();
   const differing = all.filter((policy) => was.get(policy) !== now.get(policy));
   return differing.length > 0 ? differing : all;
+}
+
+function withoutSecretData({ object }: Mutated, path: FieldPath): Json | undefined {
+  return isSecret(object) && path[0] !== 'metadata' ? undefined : readField(object, path);
 }
 
 /** Redacts only the one field, because a whole object would take a quarter as long as judging it twice. */

@@ -92,17 +92,40 @@ it.each([
   ['a param that is a Secret', 'json', copying('params.data.key', WITH_SECRET), null],
   ['a param that is a Secret', 'markdown', copying('params.data.key', WITH_SECRET), null],
   ['a param that is a Secret', 'text', copying('params.data.key', WITH_SECRET), { copy: SECRET }],
-  ['a ConfigMap', 'json', [...copying('object.data.key'), ...SECRET_FOR_PODS], { copy: 'hunter2' }],
-])('diff publishes a patched value unless it can be secret: from %s, as %s', async (_, format, items, value) => {
-  const [old, current] = [join(folder, 'old.json'), join(folder, 'new.json')];
-  await writeFile(old, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: policy('none', 'true') }));
-  await writeFile(current, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-
-  const { out } = await runPostern(['diff', old, current, '--context', 'vault', '-o', format], { env: { PATH } });
+  ['a ConfigMap', 'json', [...copying('object.data.key'), ...SECRET_FOR_PODS], null],
+])('diff publishes no patched value that can be secret: from %s, as %s', async (_, format, items, value) => {
+  const out = await diffInVault(policy('none', 'true'), items, format);
   if (format === 'json')
     expect(JSON.parse(out).changes[0].after).toContain(`+ /metadata/annotations ${JSON.stringify(value)}`);
   else expect(out).toContain(`/metadata/annotations: (none) → ${value ? JSON.stringify(value) : '(hidden)'}`);
-  if (!value) expect(out).not.toContain(SECRET);
+  if (!value) expect(out).not.toMatch(new RegExp(`${SECRET}|hunter2`));
+});
+
+async function diffInVault(before, after, format) {
+  const [old, current] = [join(folder, 'old.json'), join(folder, 'new.json')];
+  await writeFile(old, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: before }));
+  await writeFile(current, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: after }));
+  return (await runPostern(['diff', old, current, '--context', 'vault', '-o', format], { env: { PATH } })).out;
+}
+
+it('diff does not print the data that a mutation removes from a Secret', async () => {
+  const removing = patching('remove', "[JSONPatch{op: 'remove', path: '/data/key'}]", { resources: ['secrets'] });
+  const out = await diffInVault(policy('none', 'true'), removing, 'text');
+
+  expect(out).toContain('Secret /data: (hidden) → (none)');
+  expect(out).not.toContain(SECRET);
+});
+
+it('the Markdown of diff has no free text if only the order of two patches changes', async () => {
+  const setting = (name, key) => patching(name, add(`/data/${key}`, 'object.data.key'));
+  const out = await diffInVault(
+    [...setting('a', 'x'), ...setting('b', 'y')],
+    [...setting('c', 'x'), ...setting('b', 'y')],
+    'markdown',
+  );
+
+  expect(out).toContain('/data/x');
+  expect(out).not.toContain('hunter2');
 });
 
 it.each([
