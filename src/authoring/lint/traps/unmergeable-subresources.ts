@@ -1,4 +1,5 @@
 /** Subresources whose object is of a kind that the API server cannot merge an ApplyConfiguration into. */
+import type { LabelSelector } from '#engine/kubernetes';
 import { objectsAt } from '#engine/values';
 import { covering } from './coverage.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
@@ -32,13 +33,24 @@ export const unmergeableSubresource: Trap = {
   },
 };
 
-/** A match condition that reads `request` or the object's `kind` may leave the subresource out. */
-function failsWhereItMatches({ document, spec }: TrapPolicy): boolean {
+/** A match condition that reads `request` or the object's `kind` may leave the subresource out, and so does a label. */
+function failsWhereItMatches({ document, spec, bindings }: TrapPolicy): boolean {
   const merges = objectsAt(document.object, 'spec', 'mutations').some(
     ({ patchType }) => patchType === 'ApplyConfiguration',
   );
   const mayLeaveOut = (spec.matchConditions ?? []).some(({ expression = '' }) =>
     /\b(?:request|kind)\b/.test(expression),
   );
-  return merges && spec.failurePolicy !== 'Ignore' && !mayLeaveOut;
+  const selectsByLabel =
+    needsLabel(spec.matchConstraints?.objectSelector) ||
+    (bindings.length > 0 && bindings.every(({ matchResources }) => needsLabel(matchResources?.objectSelector)));
+  return merges && spec.failurePolicy !== 'Ignore' && !mayLeaveOut && !selectsByLabel;
+}
+
+/** k8s: the objects of these subresources do not have the labels of their resource. */
+function needsLabel({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): boolean {
+  return (
+    Object.keys(matchLabels).length > 0 ||
+    matchExpressions.some(({ operator }) => operator === 'In' || operator === 'Exists')
+  );
 }

@@ -190,7 +190,14 @@ it.each([
 const LABELLING = neverReinvoked(apply("Object{metadata: Object.metadata{labels: {'a': 'b'}}}"));
 const labelling = (resources, more = '') => mutating({ rule: rule(resources), spec: `${more}${LABELLING}` });
 
+const selecting = (selector) => `matchResources: {objectSelector: ${selector}}`;
+const OPT_OUT = '{matchExpressions: [{key: skip, operator: DoesNotExist}]}';
+const scaling = (binding) => mutating({ rule: rule('deployments/scale'), spec: LABELLING, binding });
+
 it.each([
+  ['a binding that needs a label', scaling(selecting('{matchLabels: {a: b}}')), ''],
+  ['one that needs a key', scaling(selecting('{matchExpressions: [{key: a, operator: Exists}]}')), ''],
+  ['one that a label switches off', scaling(selecting(OPT_OUT)), 'deployments/scale'],
   ['a Scale', labelling('deployments/scale'), 'deployments/scale'],
   ['an Eviction', labelling('pods, pods/eviction'), 'pods/eviction'],
   ['all subresources of Pods', labelling('"pods/*"'), 'pods/eviction'],
