@@ -233,3 +233,19 @@ it.skipIf(!browserPath)('a workload says which finding is where, and a filter st
   await page.getByText('No audited workload matches').waitFor();
   expect(await page.getByLabel('Policy').inputValue()).toBe(finding.policy);
 });
+
+it.skipIf(!browserPath)('on a phone, what gets the focus is not hidden by the header', async () => {
+  const [browser, server] = await Promise.all([launchBrowser(), servePages(testIo(), 0, hundredClustersApi())]);
+  onTestFinished(() => Promise.all([browser.close(), server.stop()]));
+  const page = await browser.newPage({ viewport: { width: 390, height: 600 } });
+  await page.goto(`${server.url}console.html#${server.token}`);
+  await page.getByRole('button', { name: 'Workloads' }).click();
+  const button = page.getByRole('button', { name: 'Explain' }).first();
+
+  // The button is inside the window, so only the page's own padding makes the browser scroll.
+  await button.evaluate((element) => window.scrollBy(0, element.getBoundingClientRect().top - 10));
+  await button.focus();
+
+  const header = await page.locator('.top').boundingBox();
+  expect((await button.boundingBox()).y).toBeGreaterThanOrEqual(header.y + header.height);
+});

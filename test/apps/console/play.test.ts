@@ -279,6 +279,7 @@ test('a version before 1.30 has an answer', async () => {
 test.each([
   ['a colon without a space', 'replicas: 1', 'replicas:1'],
   ['a key without a colon', 'containers:', 'containers'],
+  ['an unclosed quote', 'replicas: 1', 'replicas: "1'],
 ])('%s is within the mark, whose help points above it', async (_, right, wrong) => {
   const object = FIRST_SITUATION.object.replace(right, wrong);
   const [{ from, to, help }] = (await play({ object })).problems;
