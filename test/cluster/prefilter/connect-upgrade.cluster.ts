@@ -56,7 +56,7 @@ async function upgrade(project) {
 async function goBack(project) {
   await project.run('rm -r policies && mv ../policies-before policies');
   await project.start(`${earlier} serve`);
-  await project.run(commandsAfter('With that, run', earlier));
+  await project.run(commandsAfter('Install the older command. Run', earlier));
 }
 
 it.skipIf(!earlier)('a cluster of `connect` closes with the updated policies', async () => {
