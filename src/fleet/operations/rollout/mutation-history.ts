@@ -5,10 +5,12 @@ import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
 import { policyTexts } from './history.ts';
 
-/** One version of a mutation, with its bindings, params and exceptions. */
+/** One version of a mutation, with its bindings and params. */
 export interface MutationVersion {
   readonly policy: string;
   readonly text: string;
+  /** An exception makes no new version, because the other objects get the same patch as before. */
+  readonly textWithExceptions: string;
   readonly selectsClusters: boolean;
 }
 
@@ -34,15 +36,20 @@ function versionsIn(compiled: CompiledPolicies): readonly MutationVersion[] {
   const mutating = compiled.mutating
     .filter(({ bindings }) => bindings.length > 0)
     .map(({ backstop: _, ...policy }) => policy);
-  const texts = policyTexts({ ...compiled, validating: [], mutating });
+  const texts = policyTexts({ ...compiled, validating: [], mutating, exceptions: [] });
+  const textsWithExceptions = policyTexts({ ...compiled, validating: [], mutating });
   return mutating.map(({ name, bindings }) => ({
     policy: name,
     text: texts.get(name) ?? '',
+    textWithExceptions: textsWithExceptions.get(name) ?? '',
     selectsClusters: bindings.some(({ clusterSelector }) => clusterSelector !== undefined),
   }));
 }
 
-/** Lists the versions that run before a move, and not after it. Other labels of clusters can take one from some of them. */
+/**
+ * Lists the versions that run before a move, and not after it, or only with other exceptions. Other labels of clusters
+ * can take one from some of them.
+ */
 export async function withdrawnMutations(
   fleet: Fleet,
   before: Sides,
@@ -50,9 +57,9 @@ export async function withdrawnMutations(
   changesLabels: boolean,
 ): Promise<readonly MutationVersion[]> {
   const [running, staying] = [await mutationsIn(fleet, before), await mutationsIn(fleet, after)];
-  return running.filter(
-    (version) => !staying.some(isSameVersion(version)) || (changesLabels && version.selectsClusters),
-  );
+  const stays = (version: MutationVersion): boolean =>
+    staying.some(({ textWithExceptions }) => textWithExceptions === version.textWithExceptions);
+  return running.filter((version) => !stays(version) || (changesLabels && version.selectsClusters));
 }
 
 export interface FirstRun {

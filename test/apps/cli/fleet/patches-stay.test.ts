@@ -3,11 +3,12 @@ import { expect, it } from 'vitest';
 import { runMove } from '#apps/cli/fleet/run-move.ts';
 import { createWorld } from '../../../fleet/operations/world.ts';
 import { testIo } from '../../../support/fake-io.ts';
-import { mutation, policy } from '../../../support/fixtures/manifests.ts';
+import { exception, mutation, policy } from '../../../support/fixtures/manifests.ts';
 import { podOf, recordingProject } from '../recording-project.ts';
 
 const [GOOD, BAD] = ["'good'", "'bad'"].map((value) => mutation('mirror', value, { resources: ['pods'] }));
 const CANARY = { candidate: { clusters: ['dev'] } };
+const EXEMPT = exception('exempt', { mutations: ['mirror'], namespaces: ['other'], expires: '2099-01-01' });
 const hintsIn = (text) =>
   [...text.matchAll(/^objects keep the patches .*`postern (report [^`]+)`/gm)].map(([, line]) => line);
 
@@ -16,6 +17,7 @@ it.each([
   ['a new mutation', [[[policy('a')]], [[policy('a'), BAD]]], 1],
   ['a canary', [[[GOOD]], [[BAD], CANARY]], 1],
   ['a version that first ran as a canary', [[[GOOD]], [[BAD], CANARY], [[BAD]]], 1],
+  ['the deletion of an exception', [[[GOOD]], [[BAD, EXEMPT]], [[BAD], { allowAnyLoss: true }]], 1],
   ['a shadow', [[[GOOD]], [[BAD], { candidate: { shadow: true } }]], undefined],
   ['only a validation', [[[GOOD]], [[GOOD, policy('a')]]], undefined],
 ])('a rollback of %s', async (_, publications, first) => {
@@ -45,7 +47,7 @@ it('the command that a suspension prints lists the workloads of that version, an
   await publish([BAD]);
   await create('web');
   tick(60);
-  await publish([BAD, policy('strict')]);
+  await publish([BAD, policy('strict'), EXEMPT]);
 
   const [hint] = hintsIn((await run('suspend', 'prod', '--policy', 'mirror', '--for', '1h')).out);
   expect((await run(...hint.split(' '))).out.match(/Deployment\/\w+/g)).toEqual(['Deployment/web']);
