@@ -43,11 +43,11 @@ const MAX_VALUE_BYTES = 1_000;
 
 /**
  * Lists the fields that the mutations of `now` leave otherwise than those of `was`. With `isPublic`, the values have no
- * free text, and are hidden altogether if they can come from a Secret. A Secret's own data is always hidden.
+ * free text, and are hidden altogether if they can come from a Secret. The fields of a Secret are always hidden.
  */
 export function findPatchChanges(was: JudgedSide, now: JudgedSide, isPublic: boolean): readonly PatchChange[] {
   const showPublic: ShowField = [was, now].some(touchesSecret) ? () => undefined : withIdentifiersOnly;
-  const show: ShowField = isPublic ? showPublic : withoutSecretData;
+  const show: ShowField = isPublic ? showPublic : unlessInSecret;
 
   const counterparts = groupBy(was.requests, roleOf);
   const changes = [...groupBy(now.requests, roleOf)].flatMap(([role, requests]) =>
@@ -126,8 +126,9 @@ function responsiblePolicies(was: ReadonlyMap<string, string>, now: ReadonlyMap<
   return differing.length > 0 ? differing : all;
 }
 
-function withoutSecretData({ object }: Mutated, path: FieldPath): Json | undefined {
-  return isSecret(object) && path[0] !== 'metadata' ? undefined : readField(object, path);
+/** A Secret's metadata counts too, because `kubectl apply` copies the data into an annotation. */
+function unlessInSecret({ object }: Mutated, path: FieldPath): Json | undefined {
+  return isSecret(object) ? undefined : readField(object, path);
 }
 
 /** Redacts only the one field, because a whole object would take a quarter as long as judging it twice. */

@@ -89,6 +89,7 @@ const SECRET_FOR_PODS = patching('pods', add('/spec/hostname', 'params.data.key'
 
 it.each([
   ['a Secret', 'json', copying('object.data.key', { resources: ['secrets'] }), null],
+  ['a Secret', 'text', copying('object.data.key', { resources: ['secrets'] }), null],
   ['a param that is a Secret', 'json', copying('params.data.key', WITH_SECRET), null],
   ['a param that is a Secret', 'markdown', copying('params.data.key', WITH_SECRET), null],
   ['a param that is a Secret', 'text', copying('params.data.key', WITH_SECRET), { copy: SECRET }],
