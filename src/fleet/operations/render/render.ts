@@ -36,7 +36,7 @@ import type { RenderInput } from './input.ts';
 import { copyStageOf, copyWarnings, heldAddress, reserveOf } from './local-copy.ts';
 import { isReportedBySender, unseenNamespaces, withApplicableRoles } from './namespace-roles.ts';
 import { type ClusterRoutings, coveredPrevious, routingsOf, withoutFilters } from './routings.ts';
-import { separateCallsWarning, wouldShareCalls } from './separate-calls.ts';
+import { separateCallsWarning } from './separate-calls.ts';
 import { type Stage, stageOf } from './stages.ts';
 import type { WantedFacts, WantedState } from './wanted.ts';
 
@@ -67,8 +67,7 @@ export function renderCluster(input: RenderInput): WantedState {
   const { made, retired } = design;
 
   // See how much of that is safe in this sync, and make the cluster's document.
-  const hasSeparateCalls = wouldShareCalls(input, design.connection, version);
-  const stage = stageOf(input, design.connection, credentials, made, hasSeparateCalls);
+  const stage = stageOf(input, design.connection, credentials, made);
   const connection = { ...design.connection, record: recordOf(input, design) };
   const document = clusterDocument(input, { ...design, connection }, credentials, kubernetes);
 
@@ -104,7 +103,7 @@ export function renderCluster(input: RenderInput): WantedState {
   const diagnostics = [
     ...renderingWarnings(input, wanted, made),
     ...copyWarnings(input, copy, reserve),
-    ...(hasSeparateCalls ? separateCallsWarning(input) : []),
+    ...separateCallsWarning(input, connection, version),
   ];
   return { ...wanted, diagnostics };
 }

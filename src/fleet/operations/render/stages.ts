@@ -15,7 +15,6 @@ import type { AcceptedCredentials } from './credentials.ts';
 import { type Preconditions, type RenderInput, wantedSettings } from './input.ts';
 import { copyStageOf } from './local-copy.ts';
 import { waitsForNativeCopies } from './mutation-order.ts';
-import { awaitedCopyText } from './separate-calls.ts';
 
 export interface Stage {
   /**
@@ -41,7 +40,6 @@ export function stageOf(
   connection: Connection,
   credentials: AcceptedCredentials,
   { id, routing: { facts } }: MadeRouting,
-  hasSeparateCalls: boolean,
 ): Stage {
   const { request, given } = input;
   const needed = providedScope([{ facts }], connection.secretParams);
@@ -55,7 +53,6 @@ export function stageOf(
     credentials.waitsFor,
     given.heldBack?.waitsFor,
     copyStageOf(input).waitsFor,
-    hasSeparateCalls && awaitedCopyText(input),
     waitsForNativeCopies(input) && 'its new native policies to be applied, before `mutateFirst` takes effect',
   ];
   return {

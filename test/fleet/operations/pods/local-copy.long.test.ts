@@ -66,22 +66,18 @@ it('mutations share a call once the copy has reported that it can answer one, wh
   const mixed = ['Fail', 'Ignore'].map((failurePolicy) =>
     mutation(failurePolicy.toLowerCase(), "'x'", { spec: { failurePolicy, reinvocationPolicy: 'IfNeeded' } }),
   );
-  const syncAfterReport = async (server, request) => {
+  const syncAfterReport = async (server) => {
     await fleet.reportFormats({ server });
-    const { diagnostics, waiting } = await fleet.sync([...MAPS, ...mixed], request);
-    await fleet.deliver();
+    const { diagnostics } = await sync([...MAPS, ...mixed]);
     const isShared = JSON.stringify([...prod.objects.values()]).includes('.guarded');
-    return { isShared, waiting, warning: diagnostics.find(({ code }) => code === 'separate-calls')?.message };
+    return { isShared, warning: diagnostics.find(({ code }) => code === 'separate-calls')?.message };
   };
   await sync();
   await startCopy();
   await sync();
 
-  const waits = { isShared: false, waiting: expect.stringContaining('its local copy to run the `image`') };
-  expect(await syncAfterReport(11)).toEqual({ ...waits, warning: expect.stringContaining('copy is too old') });
-  // The workflow repeats such a sync while a cluster waits.
-  expect(await syncAfterReport(11, { noPublish: true })).toEqual(waits);
-  expect(await syncAfterReport(12, { noPublish: true })).toEqual({ isShared: true });
+  expect(await syncAfterReport(11)).toEqual({ isShared: false, warning: expect.stringContaining('copy is too old') });
+  expect(await syncAfterReport(12)).toEqual({ isShared: true });
 
   // The copy alone goes back.
   await fleet.reportFormats({ server: 11 });
