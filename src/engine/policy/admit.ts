@@ -22,7 +22,7 @@ import type { Guard } from './mutating/guard.ts';
 import { errorStatus } from './mutating/policy-errors.ts';
 import { reinvocation } from './mutating/reinvocation.ts';
 import type { Answer, Outcome, Phase, Skipped, Verdict } from './outcome.ts';
-import { Interrupted, isCertain, undecided, unlessSkipped } from './undecided.ts';
+import { Interrupted, isCertain, missingPatch, undecided, unlessSkipped } from './undecided.ts';
 import { denialStatus } from './validating/denial-status.ts';
 import { dispatchValidating } from './validating/dispatch-validating.ts';
 import { filterWarnings } from './validating/warnings.ts';
@@ -120,7 +120,7 @@ function runMutating(input: Input): Answer {
     }
 
     const [firstSkipped] = skipped;
-    if (result.missesPatch && firstSkipped) return undecided(firstSkipped.cause, skipped);
+    if (result.missesPatch && firstSkipped) return missingPatch(firstSkipped.cause, skipped);
 
     object = result.object;
     if (!result.changed) break;

@@ -101,6 +101,8 @@ export interface Undecided {
   readonly skipped?: readonly Skipped[];
   /** What the other bindings decide. It always allows the request; only a webhook that fails open may answer with it. */
   readonly partial?: Outcome;
+  /** The request may need the patch of an undecided `Fail` mutation, which its guard cannot make either. */
+  readonly missesPatch?: true;
 }
 
 /** A binding that cannot be decided here, or all bindings of a policy. */

@@ -26,6 +26,12 @@ export function undecided(cause: Error, skipped: readonly Skipped[]): Undecided 
   return { kind: 'undecided', message: cause.message, ...(skipped.length > 0 ? { skipped } : {}) };
 }
 
+/** For a pass that has ended at a `Fail` mutation (mutating/guard.ts). If time has run out, the guard has new time. */
+export function missingPatch(cause: Error, skipped: readonly Skipped[]): Undecided {
+  const isLate = skipped.some((one) => one.cause instanceof OutOfTime);
+  return { ...undecided(cause, skipped), ...(!isLate && { missesPatch: true }) };
+}
+
 /** Whether an error of a mutating policy is independent of the skipped bindings: it is one of configuration, or came before them. */
 export function isCertain(
   errors: readonly PolicyError[],

@@ -10,7 +10,7 @@
  */
 
 import type { AdmissionRequest } from '#engine/kubernetes';
-import type { DecisionRecord, Facts, Needs, Outcome, Phase, Skipped, Undecided } from '#engine/policy';
+import type { DecisionRecord, Facts, Needs, Outcome, Phase, Undecided } from '#engine/policy';
 import type { Work } from '#engine/values';
 import { decisionsOfCall, isSpared, type Pair } from '#engine/webhook';
 import type { Engine } from '#runtime/admission';
@@ -65,8 +65,8 @@ export interface AnswerInput {
   readonly listsMatches?: boolean;
   /** Whether the API server admits the request when the call fails. */
   readonly failsOpen?: boolean;
-  /** Set if a webhook that fails closed follows the call. It says which bindings are those of that webhook. */
-  readonly guarded?: ((binding: Skipped) => boolean) | undefined;
+  /** Whether a webhook that fails closed follows the call, for the mutations with `failurePolicy: Fail`. */
+  readonly isGuarded?: boolean | undefined;
   /** Set if the call is that webhook's. */
   readonly guardCall?: GuardCall | undefined;
   /** Set if two webhooks, a closed and an open one, can get this request. Each then logs only its own decisions. */
@@ -99,7 +99,7 @@ export async function answerReview(input: AnswerInput): Promise<ReviewAnswer> {
 
   const { request } = review;
   const requester = { username: request.userInfo.username };
-  const guard = isGuarded(input, request) ? { undecided: [] } : undefined;
+  const guard = needsGuard(input, request) ? { undecided: [] } : undefined;
   const question = { engine, phase, work, source, images, onNeeds, request, guard, access: carriedAccess?.(request) };
   if (!bySnapshot) {
     const decided = guardCall ? (await decideAsGuard(question, guardCall, bySource)).result : await decide(question);
@@ -116,8 +116,8 @@ export async function answerReview(input: AnswerInput): Promise<ReviewAnswer> {
 }
 
 /** Whether the call must not skip a mutation with `Fail`. It may for the requests that no outage refuses. */
-function isGuarded({ guarded, routings, bySnapshot }: AnswerInput, request: AdmissionRequest): boolean {
-  if (!guarded || isSpared(request.userInfo.username, request.namespace)) return false;
+function needsGuard({ isGuarded, routings, bySnapshot }: AnswerInput, request: AdmissionRequest): boolean {
+  if (!isGuarded || isSpared(request.userInfo.username, request.namespace)) return false;
   return !routings || !restoresPermissions(request, bySnapshot ? 'snapshot' : 'live', routings);
 }
 
@@ -222,13 +222,12 @@ const MOST_NAMED = 5;
 function answerUndecided(
   input: AnswerInput,
   review: Review,
-  { message, skipped = [], partial }: Undecided,
+  { message, skipped = [], partial, missesPatch }: Undecided,
   subject: ReviewSubject,
 ): ReviewAnswer {
   const undecided = cutText(describeSkipped(skipped) || message);
 
-  if (!input.failsOpen || !partial) {
-    const missesPatch = skipped.some((binding) => input.guarded?.(binding)) && isGuarded(input, review.request);
+  if (!input.failsOpen || !partial)
     return {
       kind: 'undecided',
       findings: NO_FINDINGS,
@@ -236,7 +235,6 @@ function answerUndecided(
       ...(missesPatch && { deniesWith: { apiVersion: review.apiVersion, uid: review.request.uid } }),
       subject: { ...subject, ...workloadIn(review.request), undecided },
     };
-  }
 
   const { auditAnnotations } = partial.verdict;
   const verdict = {

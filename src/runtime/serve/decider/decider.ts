@@ -148,7 +148,10 @@ interface DeciderParts {
 /** A probe with less time left than this leaves the preparation of the policies to the next one. */
 const PREPARE_MS = 2_000;
 
-/** The time that the other mutations get after live facts have not come. More would cut off a slow API too early. */
+/**
+ * How long after its deadline a mutating call that fails open may still make the patches that need no live facts. It
+ * is a part of the reply's margin. Ending the wait for facts early instead would open the breaker of a slow API.
+ */
 const PATCHING_MS = 200;
 
 /** Up to so many characters, a parsed review fits beside a full cache. */
@@ -267,9 +270,7 @@ async function decideTask<Answer extends AnswerDetails>(
   if (text.length > LARGE_REVIEW_LENGTH) cache.onGrowth(REVIEW_EXPANSION * text.length);
 
   // Choose where facts come from: the API of the cluster if the decider can ask it, and otherwise the snapshots.
-  // A mutating call that fails open must still have time for the patches that need no facts.
-  const liveDeadline = failsOpen && phase === 'mutate' ? Math.max(fetchDeadline, deadline - PATCHING_MS) : deadline;
-  const liveSource = facts?.live && live?.(cluster, facts.live, liveDeadline, { onWait });
+  const liveSource = facts?.live && live?.(cluster, facts.live, deadline, { onWait });
   const storedFacts = facts && !liveSource ? { reference: facts, snapshot, kept, now: now() } : undefined;
 
   // A probe tries the registries and the facts, and no policy decides.
@@ -294,7 +295,8 @@ async function decideTask<Answer extends AnswerDetails>(
   const guarded = phase === 'mutate' ? entryOfGuard(task.entry) : undefined;
   const called = bundle.engineFor(task, now());
   const engine = guarded === undefined ? called : bundle.engineFor({ ...task, entry: guarded }, now());
-  const work = new Work(task.maxSteps ?? MAX_STEPS, () => now() > deadline);
+  const workDeadline = liveSource && failsOpen && phase === 'mutate' ? deadline + PATCHING_MS : deadline;
+  const work = new Work(task.maxSteps ?? MAX_STEPS, () => now() > workDeadline);
   const webhook = { isStrict: engine.isStrict, failsOpen };
   const decideByStored = task.isTrial ? decideInTrial : decideBySnapshot;
   const question: AnswerInput = {
@@ -306,7 +308,7 @@ async function decideTask<Answer extends AnswerDetails>(
     work,
     listsMatches,
     failsOpen,
-    guarded: task.isGuarded && engine.isStrict,
+    isGuarded: task.isGuarded,
     guardCall: guarded === undefined ? undefined : { failing: called, isStrict: engine.isStrict },
     pair: task.pair,
     fingerprint: engine.fingerprint,

@@ -173,25 +173,39 @@ it('the guard gives no `Fail` mutation the last state', async () => {
   expect(refusal).toMatch(/policy 'b'.* was not decided/);
 });
 
-it.each([
-  ['is slow', 4_000, 'abcd'],
-  ['hangs', 60_000, 'acd'],
-])('an API that %s costs no patch that can be made in time', async (_, delayMs, patched) => {
+/** Answers with live facts that take so long. `overrunMs` pass besides, once the function has stopped waiting. */
+async function answerWithLiveFacts(delayMs, overrunMs = 1) {
   let time = 0;
   const connectApi = () => async (call) => {
-    time += Math.min(delayMs, call.timeoutMs + 1);
-    if (delayMs > call.timeoutMs) throw new Error('timed out');
-    return { status: 200, text: JSON.stringify(namespace('shop', { team: 'red' })) };
+    if (delayMs <= call.timeoutMs) return { status: 200, text: JSON.stringify(namespace('shop', { team: 'red' })) };
+
+    time += call.timeoutMs + overrunMs;
+    throw new Error('timed out');
   };
+  // The engine reads the clock only after many steps.
+  const list = `[${[...Array(50).keys()]}]`;
+  const slowly = `${list}.all(x, ${list}.all(y, ${list}.all(z, z >= 0))) ? 'x' : 'y'`;
+  const manifests = [marking('a', 'Ignore', OF_NAMESPACE), marking('b', 'Fail', slowly), marking('c', 'Ignore')];
+
   const decider = createDecider({ now: () => time, connectApi });
-  const { digest, bytes } = await encodeBundle({ compiled: compile(around(marking('b', 'Ignore', OF_NAMESPACE))) });
+  const { digest, bytes } = await encodeBundle({ compiled: compile(manifests) });
   await decider.loadBundle(digest, bytes);
 
   const call = { cluster: 'prod', phase: 'mutate', failsOpen: true, isGuarded: true, budgetMs: 4_500 };
-  const { body } = await decider.decide({ ...call, digest, facts: { live: {} }, text: reviewOf('web', 'shop') });
+  return decider.decide({ ...call, digest, facts: { live: {} }, text: reviewOf('web', 'shop') });
+}
 
+it.each([
+  ['takes almost all the time', 4_450, 'abc'],
+  ['hangs', 60_000, 'bc'],
+])('an API that %s costs no patch that can be made', async (_, delayMs, patched) => {
+  const { body } = await answerWithLiveFacts(delayMs);
   expect(patchedIn(JSON.parse(body).response)).toBe(patched);
-  expect(time).toBeLessThan(4_500);
+});
+
+it('a call that runs out of time fails, and leaves the request to the guard', async () => {
+  const { kind, deniesWith } = await answerWithLiveFacts(60_000, 300);
+  expect([kind, deniesWith]).toEqual(['undecided', undefined]);
 });
 
 it.each([
