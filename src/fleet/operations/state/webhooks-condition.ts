@@ -113,7 +113,7 @@ function problemInWebhooks(
     );
   if (installed.hasGuards && report?.format !== undefined && report.format < FIRST_FORMAT.guards)
     return failing(
-      'the function that it calls is older than its webhooks, and can skip a mutation with `Fail`: deploy this version, or run `postern sync`',
+      'the function that it calls is older than its webhooks, and can skip a mutation with `Fail`: deploy this version, or finish going back (docs/operate/upgrade.md#go-back)',
     );
   if (hasBothNames(installed))
     return pending(`its mutations run twice, in the configurations ${FIRST} and postern: ${fix}`);
