@@ -6,6 +6,7 @@ import {
   createApp,
   createDecider,
   type Log,
+  liveSources,
   logLine,
   type Platform,
   withMetrics,
@@ -54,7 +55,7 @@ function configure(): (waitMs?: number) => Promise<Pick<App, 'fetch' | 'warm'>> 
       const decider = createDecider({
         credentials: awsRegistryAuth(process.env),
         ...LAMBDA.limits,
-        ...(unsealingKey !== undefined && { connectApi: clusterApi(unsealingKey), unsealingKey }),
+        ...(unsealingKey !== undefined && { live: liveSources(clusterApi(unsealingKey), Date.now), unsealingKey }),
       });
       return createApp({ store, decider, platform: LAMBDA, tracer: OPEN_TELEMETRY, ...settings, log });
     });

@@ -24,10 +24,10 @@ const AUTHOR_TIME = [
 ];
 
 describe('the worker', () => {
-  it('has less than 255 kB of gzip, as wrangler counts', () => {
+  it('has less than 250 kB of gzip, as wrangler counts', () => {
     const size = gzipSync(readFileSync(`${dist}worker/index.mjs`)).length;
     console.log(`worker: ${(size / 1000).toFixed(1)} kB gzip`);
-    expect(size).toBeLessThan(255_000);
+    expect(size).toBeLessThan(250_000);
   });
 
   it('imports only its reserve, and the verifier on demand: no Node module, no package', () => {

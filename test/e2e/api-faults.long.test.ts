@@ -2,7 +2,7 @@
 import pMap from 'p-map';
 import { afterAll, describe, expect, it } from 'vitest';
 import { createSealingKey, encodeBundle, seal } from '#runtime/bundle';
-import { createDecider } from '#runtime/serve';
+import { createDecider, liveSources } from '#runtime/serve';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
 import { FAULTS, startTlsServer, TRANSIENT } from '../runtime/faults.ts';
 import { compile, object, policy, requestOf, withParam } from '../support/fixtures/manifests.ts';
@@ -48,7 +48,7 @@ describe.each(Object.entries(POLICIES))('%s', async (_, [expression, more]) => {
     const token = crypto.randomUUID();
     injectors.set(`Bearer ${token}`, inject);
     const live = { server: `https://${api.host}`, ...trust, token: await seal(keys.publicKey, token) };
-    const decider = createDecider({ connectApi: clusterApi(keys.privateKey) });
+    const decider = createDecider({ live: liveSources(clusterApi(keys.privateKey), Date.now) });
     await decider.loadBundle(digest, bytes);
     const task = { cluster: 'prod', phase: 'validate', digest, text, facts: { live }, budgetMs, failsOpen: true };
     const { allowed, status, warnings = [] } = JSON.parse((await decider.decide(task)).body).response;

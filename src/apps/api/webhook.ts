@@ -1,5 +1,5 @@
 /** The function inside somebody else's Node process: a server, a Lambda function, or a service on Cloud Run. */
-import { cloudWatchSink, createApp, createDecider, withMetrics } from '#runtime/serve';
+import { cloudWatchSink, createApp, createDecider, liveSources, withMetrics } from '#runtime/serve';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
 import { closingAfterUnreadBody } from '#runtime/serve/node/unread-body.ts';
 import { OPEN_TELEMETRY } from '#runtime/serve/telemetry/review-tracer.ts';
@@ -26,7 +26,7 @@ export const createWebhook: typeof Api.createWebhook = async (variables) => {
 
   const decider = createDecider({
     ...limits,
-    ...(unsealingKey !== undefined && { connectApi: clusterApi(unsealingKey), unsealingKey }),
+    ...(unsealingKey !== undefined && { live: liveSources(clusterApi(unsealingKey), Date.now), unsealingKey }),
     credentials,
     sharesRequests: !takesOneRequest,
   });

@@ -3,7 +3,7 @@
 export { type App, createApp } from './app.ts';
 export { readRetired } from './clusters/read-retired.ts';
 export { createDecider } from './decider/decider.ts';
-export { decodeSnapshot } from './decider/fact-sources.ts';
+export { decodeSnapshot, liveSources } from './decider/fact-sources.ts';
 export type { AppOptions } from './options.ts';
 export { CLOUD_RUN, NODE_SERVER, type Platform } from './platform.ts';
 export { MAX_SKEW_MS } from './store-routes/check-document.ts';

@@ -12,7 +12,7 @@ import {
   seal,
   toBytes,
 } from '#runtime/bundle';
-import { createApp, createDecider, type LogRecord } from '#runtime/serve';
+import { createApp, createDecider, type LogRecord, liveSources } from '#runtime/serve';
 import { listen } from '#runtime/serve/node';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
@@ -47,7 +47,7 @@ export async function startPostern(
   const log: LogRecord[] = [];
   const app = createApp({
     store,
-    decider: createDecider({ connectApi: clusterApi(sealing.privateKey) }),
+    decider: createDecider({ live: liveSources(clusterApi(sealing.privateKey), Date.now) }),
     log: (record) => log.push(record),
     clusters: [...policies.keys()],
     refreshSeconds: 3600,

@@ -4,7 +4,7 @@ import { connectCluster, makeMove, syncFleet } from '#fleet/operations';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { DISK } from '#fleet/operations/fleet.ts';
 import { createSealingKey, createSigningKey, readSigningKey, StoreError, signedStore, withHead } from '#runtime/bundle';
-import { createApp, createDecider } from '#runtime/serve';
+import { createApp, createDecider, liveSources } from '#runtime/serve';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { build, object } from '../../support/fixtures/manifests.ts';
 import { fakeCluster } from './fake-cluster.ts';
@@ -47,7 +47,7 @@ export async function createWorld(declared = {}, start = Date.parse('2027-01-01T
       refreshSeconds: 1,
       platform: { sourceAddress: ({ env }) => env?.source },
       log: (record) => world.onLog(record),
-      decider: createDecider({ now, connectApi, unsealingKey: sealing.privateKey }),
+      decider: createDecider({ now, live: liveSources(connectApi, now), unsealingKey: sealing.privateKey }),
       ...options,
     });
 

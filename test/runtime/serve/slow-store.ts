@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { onTestFinished, vi } from 'vitest';
 import { abortable, channelKey, encodeChannel, StoreError, storeBundle, withHead } from '#runtime/bundle';
-import { createApp, createDecider } from '#runtime/serve';
+import { createApp, createDecider, liveSources } from '#runtime/serve';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { createScheduler } from '../../scenarios/fleet-simulation/scheduler.ts';
 import { build, namespace, object, policy, requestOf } from '../../support/fixtures/manifests.ts';
@@ -20,10 +20,11 @@ const BUNDLES = { mild: await build([FROZEN]), strict: await build([FROZEN, poli
 
 /**
  * The caller must have called `controlThreads`. With `hasHead`, one read of the store's head can confirm the documents.
- * `more` can replace the `bundles` (the first is `mild`) and the cluster's `facts`, and has `deciderOptions`.
+ * `more` can replace the `bundles` (the first is `mild`) and the cluster's `facts`, and has `deciderOptions`, and
+ * `connectApi` for live facts.
  */
 export async function slowStore(platform, hasHead = true, more = {}) {
-  const { bundles = BUNDLES, facts = { source: 'snapshot', maxAgeSeconds: 300 }, deciderOptions } = more;
+  const { bundles = BUNDLES, facts = { source: 'snapshot', maxAgeSeconds: 300 }, deciderOptions, connectApi } = more;
   const scheduler = createScheduler(random(1));
   const now = () => scheduler.time + world.clockErrorMs;
   const sleep = (milliseconds) => scheduler.call({ id: 'timer' }, '', () => undefined, milliseconds);
@@ -62,7 +63,7 @@ export async function slowStore(platform, hasHead = true, more = {}) {
 
   function startInstance() {
     const log = (record) => world.logs.push(record);
-    const decider = createDecider({ now, ...deciderOptions });
+    const decider = createDecider({ now, live: connectApi && liveSources(connectApi, now), ...deciderOptions });
     const app = createApp({ store: { ...bucket, get }, decider, log, platform, now, sleep });
 
     return async function ask(

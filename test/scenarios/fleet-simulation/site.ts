@@ -24,13 +24,14 @@ export function createSite(scheduler, random, skewMs, broken) {
   const start = (index) => {
     const { createApp, createDecider } = isLastRelease[index] ? OLD_CODE : thisTree;
     const now = () => scheduler.time + index * skewMs;
+    const liveFacts = isLastRelease[index] ? { connectApi } : { live: thisTree.liveSources(connectApi, now) };
     return createApp({
       store: { ...store, ...broken.functionStore?.(store) },
       now,
       // The clock stands still during a review, so a real pause would bring no newer snapshot.
       sleep: async () => undefined,
       log: () => undefined,
-      decider: createDecider({ now, connectApi, unsealingKey: sealing.privateKey }),
+      decider: createDecider({ now, ...liveFacts, unsealingKey: sealing.privateKey }),
     });
   };
   const instances = [0, 1].map(start);

@@ -21,13 +21,7 @@ import type { AnswerDetails, ReviewAnswer } from './answer.ts';
 import { type AnswerInput, answerReview } from './answer-review.ts';
 import { type AnswerOrDeferral, deferringAnswerer, FETCH_SHARE, type FetchedFacts } from './deferred-facts.ts';
 import type { EngineChoice, Engines } from './engines.ts';
-import {
-  type ConnectApi,
-  type FactsReference,
-  type KeptSource,
-  type LiveSources,
-  liveSources,
-} from './fact-sources.ts';
+import type { FactsReference, KeptSource, LiveSources } from './fact-sources.ts';
 import { sharesOf } from './memory.ts';
 import { createObjectCache, type ObjectCache, type Section } from './object-cache.ts';
 import { bundleKind, snapshotKind } from './object-kinds.ts';
@@ -117,8 +111,8 @@ export interface DeciderOptions extends Pick<PlatformLimits, 'memoryBytes' | 'ma
   readonly now?: () => number;
   /** Replaces the timer in tests. */
   readonly sleep?: (milliseconds: number) => Promise<unknown>;
-  /** Connects to the API of a cluster. Absent where that is not possible. */
-  readonly connectApi?: ConnectApi;
+  /** Reads facts from the APIs of clusters. A Worker cannot, so its build leaves that code out. */
+  readonly live?: LiveSources;
   /** The private key for Secrets in snapshots, in PEM. */
   readonly unsealingKey?: string;
   /** Logins for registries. */
@@ -172,7 +166,7 @@ export function createDecider({
   load = loadEngine,
   now = Date.now,
   sleep,
-  connectApi,
+  live,
   registryFetch,
   unsealingKey,
   credentials,
@@ -185,7 +179,6 @@ export function createDecider({
   const bundles = cache.section(bundleKind(load));
   const snapshots = cache.section(snapshotKind(unsealingKey));
 
-  const live = connectApi && liveSources(connectApi, now);
   const images = createImageVerifier({
     registryFetch,
     credentials,

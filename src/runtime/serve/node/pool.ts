@@ -70,9 +70,10 @@ export function createPool(options: PoolOptions): Pool {
   const { threads: suggested, memoryBytes } = sizeFor(readLimits());
   const { thread: file, threads: size = suggested, unsealingKey, isOverloaded = overloadDetector() } = options;
 
-  const keys = unsealingKey === undefined ? {} : { connectApi: clusterApi(unsealingKey), unsealingKey };
+  const connectApi = unsealingKey === undefined ? undefined : clusterApi(unsealingKey);
   const local = createDecider({
-    ...keys,
+    ...(connectApi && { live: liveSources(connectApi, Date.now) }),
+    ...(unsealingKey !== undefined && { unsealingKey }),
     memoryBytes,
     credentials: options.credentials,
     sharesRequests: true,
@@ -80,7 +81,7 @@ export function createPool(options: PoolOptions): Pool {
   });
 
   const threads = createThreads(file, size, { unsealingKey, memoryBytes: memoryBytes / 2 / size });
-  const lookups = sharedLookups(keys.connectApi && liveSources(keys.connectApi, Date.now));
+  const lookups = sharedLookups(connectApi && liveSources(connectApi, Date.now));
   const turns = createTurns();
   const place = createPlacement({
     inMain: (task, ticket) => decideInMain(local, turns, task, ticket),

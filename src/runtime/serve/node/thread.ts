@@ -8,6 +8,7 @@ import { setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import { BundleError } from '#runtime/bundle';
 import { createDecider } from '../decider/decider.ts';
+import { liveSources } from '../decider/fact-sources.ts';
 import { clusterApi } from './cluster-api.ts';
 
 export interface DeciderCall {
@@ -35,7 +36,7 @@ export type DeciderReply = { readonly id: number } & (
 if (process.platform === 'linux') setPriority(10);
 
 const { unsealingKey, memoryBytes }: ThreadData = workerData;
-const keys = unsealingKey === undefined ? {} : { connectApi: clusterApi(unsealingKey), unsealingKey };
+const keys = unsealingKey === undefined ? {} : { live: liveSources(clusterApi(unsealingKey), Date.now), unsealingKey };
 const decider = createDecider({ ...keys, memoryBytes });
 const methods: Readonly<Record<DeciderCall['method'], (...values: never[]) => unknown>> = decider;
 

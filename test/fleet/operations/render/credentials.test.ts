@@ -6,7 +6,7 @@ import { ClusterError } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { fleetStatus, readCluster, sendFacts, syncFleet, syncRoles } from '#fleet/operations';
 import { unseal } from '#runtime/bundle';
-import { createDecider } from '#runtime/serve';
+import { createDecider, liveSources } from '#runtime/serve';
 import { build, compile, NATIVE, object, policy, withParam } from '../../../support/fixtures/manifests.ts';
 import { createWorld } from '../world.ts';
 
@@ -44,7 +44,9 @@ describe('live facts', () => {
         ? prod.callApi(call)
         : { status: 401, text: '' };
     };
-    world.app = world.startFunction({ decider: createDecider({ now: world.now, connectApi }) });
+    world.app = world.startFunction({
+      decider: createDecider({ now: world.now, live: liveSources(connectApi, world.now) }),
+    });
     await sync([reading('one')]);
   });
 

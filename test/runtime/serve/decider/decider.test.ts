@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClusterVersion } from '#engine/kubernetes';
 import { loadEngine, PROBE_REGISTRIES, parseProbeReport } from '#runtime/admission';
 import { encodeBundle, gzip, toBytes } from '#runtime/bundle';
-import { createDecider } from '#runtime/serve';
+import { createDecider, liveSources } from '#runtime/serve';
 import { policies, validating } from '../../../support/fixtures/policies.ts';
 import { bundleOf, outcome, review } from '../../../support/fixtures/served.ts';
 
@@ -205,7 +205,7 @@ it.each([
     origin: 'were evicted',
   },
 ])('a review gets its facts from $name', async ({ facts, origin }) => {
-  const { decider, decide } = await deciderWith({ connectApi });
+  const { decider, decide } = await deciderWith({ live: liveSources(connectApi, () => Date.parse(TIME)) });
   await decider.loadFacts('whole', snapshotOf('whole'));
   await decider.loadFacts('earlier', snapshotOf('earlier'));
   await decider.loadFacts('changes', changesOf());
@@ -287,7 +287,7 @@ describe('the report of a probe', () => {
     { name: 'the API of the cluster', facts: { live: {} } },
     { name: 'an evicted snapshot', facts: { id: 'gone' }, failure: /were evicted/, snapshotUse: { isEvicted: true } },
   ])('tries $name', async ({ facts, failure, snapshotUse }) => {
-    const { decider, decide } = await deciderWith({ connectApi });
+    const { decider, decide } = await deciderWith({ live: liveSources(connectApi, () => Date.parse(TIME)) });
     const scope = { namespaces: true, access: false, params: [] };
     await decider.loadFacts(
       'shop',

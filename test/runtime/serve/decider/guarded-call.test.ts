@@ -1,7 +1,7 @@
 /** The call that a guard follows applies all patches that it can, and denies if it would miss that of a `Fail` mutation. */
 import { describe, expect, it } from 'vitest';
 import { encodeBundle, publish } from '#runtime/bundle';
-import { createDecider } from '#runtime/serve';
+import { createDecider, liveSources } from '#runtime/serve';
 import { withoutTexts } from '#runtime/serve/steps/outdated-url.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import {
@@ -187,7 +187,7 @@ async function answerWithLiveFacts(delayMs, overrunMs = 1) {
   const slowly = `${list}.all(x, ${list}.all(y, ${list}.all(z, z >= 0))) ? 'x' : 'y'`;
   const manifests = [marking('a', 'Ignore', OF_NAMESPACE), marking('b', 'Fail', slowly), marking('c', 'Ignore')];
 
-  const decider = createDecider({ now: () => time, connectApi });
+  const decider = createDecider({ now: () => time, live: liveSources(connectApi, () => time) });
   const { digest, bytes } = await encodeBundle({ compiled: compile(manifests) });
   await decider.loadBundle(digest, bytes);
 

@@ -82,7 +82,7 @@ describe.each(Object.entries(PLATFORMS))('on %s', (_, platform) => {
         if (call.timeoutMs < 3_000) throw new Error('no answer in time');
         return { status: 200, text: JSON.stringify(namespace('default', { frozen: 'yes' })) };
       };
-      const world = await slowStore(platform, story.hasHead, { bundles, facts: LIVE, deciderOptions: { connectApi } });
+      const world = await slowStore(platform, story.hasHead, { bundles, facts: LIVE, connectApi });
       const ask = await world.warmInstance();
       await world.pass(200_000);
       world.delayOf = () => story.delayMs;
