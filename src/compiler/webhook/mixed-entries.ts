@@ -4,8 +4,8 @@
  *
  * Its open webhook comes first, gets each request that any of the policies needs, and runs them all. Its closed webhook
  * is a *guard*: it has the conditions of the `Fail` policies (runtime/serve/decider/guard-call.ts). After their patches
- * these are false, so the guard is called only if the first call has failed. An outage therefore refuses the same
- * requests as without mixing.
+ * these are usually false, so the guard is called only if the first call has failed, or if a condition stays true. An
+ * outage therefore refuses the same requests as without mixing.
  *
  * An entry is a set of bindings that the function evaluates in one call (entries.ts). layout.ts mixes entries where
  * that saves calls.

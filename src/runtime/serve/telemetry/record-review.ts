@@ -48,7 +48,8 @@ export function recordReview(instance: Instance, review: WebhookCall, answer: Re
   log(ids ? Object.assign(line, ids) : line);
 
   // A rejection is recorded as undecided, and as a denial too if it was sent as one.
-  const undecided = rejection && { undecided: rejection.message, ...(kind === 'refused' && { allowed: false }) };
+  const isDenial = kind === 'refused' || (answer.kind === 'undecided' && answer.deniesWith !== undefined);
+  const undecided = rejection && { undecided: rejection.message, ...(isDenial && { allowed: false }) };
   violations?.add(cluster, { matched, username, revision: served?.revision, ...subject, ...undecided });
 }
 

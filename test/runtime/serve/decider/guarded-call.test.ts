@@ -1,6 +1,6 @@
 /** The call that a guard follows applies all patches that it can, and denies if it would miss that of a `Fail` mutation. */
 import { describe, expect, it } from 'vitest';
-import { encodeBundle, publish } from '#runtime/bundle';
+import { encodeBundle, FOLDERS, gunzipText, publish } from '#runtime/bundle';
 import { createDecider, liveSources } from '#runtime/serve';
 import { withoutTexts } from '#runtime/serve/steps/outdated-url.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
@@ -21,6 +21,8 @@ const ROUTING = 'a'.repeat(24);
 const GUARDED = `routing-${ROUTING}.open.guarded`;
 const GUARD = `routing-${ROUTING}.guard.fail`;
 
+const SCOPE = { namespaces: true, access: false, params: [] };
+
 const OF_NAMESPACE = 'namespaceObject.metadata.labels.team';
 const lacks = (name) => `!object.metadata.?annotations.${name}.hasValue()`;
 const when = (expression) => ({ matchConditions: [{ name: 'needed', expression }] });
@@ -34,12 +36,20 @@ const strict = (spec, more) => marking('b', 'Fail', OF_NAMESPACE, { spec, ...mor
 /** Sends a ConfigMap. `factsTime` is the date of the snapshot, and without it there is none. */
 async function answerOf(
   manifests,
-  { factsTime, caller = GUARDED, name = 'web', place = 'shop', namespaces = [place], snapshot = {} },
+  {
+    factsTime,
+    caller = GUARDED,
+    name = 'web',
+    place = 'shop',
+    namespaces = [place],
+    snapshot = {},
+    body,
+    store = memoryStore(),
+  },
 ) {
-  const store = memoryStore();
   const bundle = await encodeBundle({ compiled: compile(manifests) });
   await publish(store, 'stable', bundle, NOW);
-  const routings = [{ routing: ROUTING, revision: 1, digest: bundle.digest }];
+  const routings = [{ routing: ROUTING, revision: 1, digest: bundle.digest, facts: SCOPE }];
   await putCluster(store, 'prod', [TOKEN], { routings, facts: { source: 'snapshot', maxAgeSeconds: 60 } });
   if (factsTime)
     await putFacts(store, 'prod', {
@@ -48,8 +58,9 @@ async function answerOf(
       namespaces: namespaces.map((one) => namespace(one, { team: 'red' })),
     });
 
-  const { post } = await testApp({ store, decider: createDecider({ now: () => Date.parse(NOW) }) });
-  const reply = await post(`${MUTATE}/${caller}`, reviewOf(name, place));
+  const decider = createDecider({ now: () => Date.parse(NOW) });
+  const { post } = await testApp({ store, decider, keepsViolations: true, runsAfter: false });
+  const reply = await post(`${MUTATE}/${caller}`, body ?? reviewOf(name, place));
   if (!reply.ok) return { refusal: await reply.text() };
 
   const { response } = await reply.json();
@@ -213,7 +224,7 @@ it.each([
   ['does not need', strict(when('false')), { allowed: true, patched: 'acd' }],
 ])('in a namespace that the facts lack, a request that %s a `Fail` mutation', async (_, middle, expected) => {
   const caller = `${GUARDED}?timeout=1s`;
-  const snapshot = { facts: 2, scope: { namespaces: true, access: false, params: [] }, created: {} };
+  const snapshot = { facts: 2, scope: SCOPE, created: {} };
 
   expect(await answerOf(around(middle), { factsTime: NOW, namespaces: [], snapshot, caller })).toMatchObject(expected);
 });
@@ -224,6 +235,40 @@ it('a URL whose suffix has ended hides the reason, and still denies', async () =
 
   expect(hidden.deniesWith).toEqual({ uid: 'u' });
   expect(hidden.rejection.message).not.toContain('secret');
+});
+
+describe('with stale facts, and a `Fail` mutation of ClusterRoles that reads them', () => {
+  const group = 'rbac.authorization.k8s.io';
+  const resourceRules = [
+    { apiGroups: [group], apiVersions: ['v1'], operations: ['CREATE'], resources: ['clusterroles'] },
+  ];
+  const forRoles = marking('b', 'Fail', 'params.data.team', {
+    spec: { ...PARAM, matchConstraints: { resourceRules } },
+    binding,
+  });
+  const watching = (resource) => ({ apiGroups: [''], resources: [resource], verbs: ['list', 'watch'] });
+
+  function answerFor(rules, more) {
+    const kind = { group, version: 'v1', kind: 'ClusterRole' };
+    const resource = { group, version: 'v1', resource: 'clusterroles' };
+    const role = { apiVersion: `${group}/v1`, kind: 'ClusterRole', metadata: { name: 'postern-facts' }, rules };
+    const request = { name: 'postern-facts', namespace: undefined, object: role };
+    const body = review({ ...request, kind, resource, requestKind: kind, requestResource: resource });
+    return answerOf([forRoles], { factsTime: OLD, body, ...more });
+  }
+
+  it('the role that gives the sender its permissions back passes, and one with a further rule does not', async () => {
+    expect(await answerFor([watching('namespaces')])).toMatchObject({ allowed: true });
+    expect(await answerFor([watching('namespaces'), watching('secrets')])).toMatchObject({ allowed: false });
+  });
+
+  it('the record of such a denial says that the request was refused', async () => {
+    const store = memoryStore();
+    await answerFor([watching('secrets')], { store });
+
+    const [key] = await store.list(FOLDERS.violations);
+    expect(await gunzipText((await store.get(key)).bytes, 1e6)).toContain('"deniedByError":true');
+  });
 });
 
 describe('in a trial, for a namespace that is in no file', () => {
