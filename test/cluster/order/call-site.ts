@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect } from 'vitest';
+import { hasGuards } from '#compiler/webhook';
 import { NAMESPACE_NAME } from '#engine/kubernetes';
 import { viewOf } from '#engine/policy';
 import { selfSigned } from '#fleet/project/self-signed.ts';
@@ -20,8 +21,9 @@ import { startNeighbours } from './neighbours.ts';
 
 const CONFIGURATIONS = 'apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
 const ROUTING = 'a'.repeat(24);
-const REFUSAL =
-  /failed calling webhook ".*mutation\.policy\.admission\.k8s\.io"|denied the request: .* was not decided/;
+const FAILED_CALL = /failed calling webhook ".*mutation\.policy\.admission\.k8s\.io"/;
+/** How the function itself refuses a shared call that would miss a patch. It may do so only for stale facts. */
+const MISSED_PATCH = /denied the request: postern: .* was not decided: .*facts/;
 const HOUR_MS = 3_600_000;
 
 /** `releases` has by name the `planRouting`, `configurationsOf`, `createApp` and `createDecider` of each. */
@@ -83,18 +85,20 @@ export async function openCallSite(releases) {
       for (const webhook of configuration.webhooks) webhook.namespaceSelector.matchLabels = { [NAMESPACE_NAME]: place };
       if (configuration.kind.startsWith('Mutating')) await client.create(CONFIGURATIONS, configuration);
     }
-    return { routing, create: (sent) => create(sent, place) };
+    const mayDeny = state === 'stale' && hasGuards(routing.entries);
+    return { routing, create: (sent) => create(sent, place, mayDeny) };
   }
 
   /** `stored` has what mutations can change, and is absent if the object is refused. */
-  async function create(sent, place) {
+  async function create(sent, place, mayDeny) {
     const key = `${place}/${sent.metadata.name}`;
     calls.delete(key);
     const path = `api/v1/namespaces/${place}/${sent.kind.toLowerCase()}s?dryRun=All`;
     const { status, text } = await client.send('POST', path, sent);
 
     const { metadata, spec, message } = JSON.parse(text);
-    if (status >= 300) expect(message).toMatch(REFUSAL);
+    const isMissedPatch = mayDeny && status === 500 && MISSED_PATCH.test(message);
+    if (status >= 300 && !isMissedPatch) expect(message).toMatch(FAILED_CALL);
     const stored = status < 300 ? { labels: metadata.labels, annotations: metadata.annotations, spec } : undefined;
     return { stored, calls: calls.get(key) ?? 0 };
   }

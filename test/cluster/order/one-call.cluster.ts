@@ -138,8 +138,10 @@ it.each([
 
 /** No prefilter; `Never` and selectors; rivals that overwrite each other; and a guard that a sidecar does not need. */
 const FEW_SEEDS = [1, 3, 9, 11];
-const FIRST_SEED = Number(process.env['POSTERN_TEST_SEED'] ?? 1);
-const SEEDS = RUNS_ALL ? Array.from({ length: 60 }, (_, index) => FIRST_SEED + index) : FEW_SEEDS;
+const ALL_SEEDS = Array.from({ length: 60 }, (_, index) => index + 1);
+const CHOSEN_SEED = process.env['POSTERN_TEST_SEED'];
+const USUAL_SEEDS = RUNS_ALL ? ALL_SEEDS : FEW_SEEDS;
+const SEEDS = CHOSEN_SEED ? [Number(CHOSEN_SEED)] : USUAL_SEEDS;
 const DONE = { workingDir: '/of/own', terminationMessagePath: '/of/own' };
 const PODS = [
   PLAIN,
