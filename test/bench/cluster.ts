@@ -4,10 +4,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compilePolicies } from '#compiler/compile';
-import { type Manifest, manifestOf } from '#compiler/manifest';
-import { type RoutingOptions, type WebhookConfiguration, webhookConfigurations } from '#compiler/webhook';
-import { DEFAULT_VERSION } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
+import type { Manifest } from '#compiler/manifest';
+import type { WebhookConfiguration } from '#compiler/webhook';
 import { canonicalJson } from '#runtime/bundle';
 import {
   distantMode,
@@ -17,11 +15,21 @@ import {
   NATIVE,
   NO_POLICIES,
 } from '../../scripts/bench/cluster-tables.ts';
-import { type Cluster, startCluster } from '../cluster/harness/cluster.ts';
+import { startCluster } from '../cluster/harness/cluster.ts';
 import { type Client, connect } from '../compiler/webhook/api-client.ts';
-import { policy } from '../support/fixtures/manifests.ts';
 import { shippedDocuments } from '../support/fixtures/shipped.ts';
-import { EMPTY_WARNING } from './empty/answer.mjs';
+import {
+  configurationsFor,
+  FAIL_CLOSED,
+  type FailMode,
+  inCluster,
+  NO_PROCESSES,
+  PREFILTER,
+  type Setting,
+  webhook,
+  withFalseConditions,
+} from './cluster-modes.ts';
+import { BAD, DENIAL, denyingPolicy, KINDS, NEEDS_PATCHES, PODS, send, untilWarned } from './cluster-pods.ts';
 import { cpuTime, median, totalCpuTime } from './measuring.ts';
 import { orderedMutations } from './ordered-mutations.ts';
 import { DENYING, type Peer } from './peers.ts';
@@ -51,83 +59,9 @@ export interface Options {
   progress(text: string): void;
 }
 
-const REGISTRATION = 'apis/admissionregistration.k8s.io/v1';
-const PODS = 'api/v1/namespaces/shop/pods?dryRun=All';
 const IN_FLIGHT = 8;
-/** The most that Kubernetes allows. On a busy machine, even one cold start of Lambda can exceed the default. */
-const TIMEOUT_SECONDS = 30;
 /** V8 needs 2,000 reviews in each process until it has compiled what they use. */
 const WARM_UP = sized(2_000, 8);
-
-const CONTAINER = {
-  name: 'web',
-  image: `registry.example.com/web@sha256:${'0'.repeat(64)}`,
-  resources: { requests: { cpu: '100m', memory: '64Mi' }, limits: { cpu: '100m', memory: '64Mi' } },
-  securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
-};
-
-/** It has what `namespace-labels` and `namespace-scheduling` would copy from its namespace. */
-const podOf = (...containers: readonly object[]) => ({
-  metadata: {
-    generateName: 'web-',
-    labels: { 'app.kubernetes.io/name': 'web', team: 'shop', owner: 'jane', 'cost-center': '1' },
-    annotations: { contact: 'jane' },
-    ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid: '1', controller: true }],
-  },
-  spec: {
-    automountServiceAccountToken: false,
-    serviceAccountName: 'web',
-    nodeSelector: { 'node-pool': 'web' },
-    securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
-    containers,
-  },
-});
-
-const DENIAL = 'the label debug is not allowed';
-
-/** The policy that denies the violator. */
-function denyingPolicy(): readonly Manifest[] {
-  const validations = [{ expression: '!object.metadata.?labels.?debug.hasValue()', message: DENIAL }];
-  const objects = policy(DENYING, undefined, { resources: ['pods'], spec: { validations } });
-  return JSON.parse(JSON.stringify(objects)).flatMap((object) => manifestOf(object).documents);
-}
-
-function violator(): object {
-  const { metadata, spec } = podOf(CONTAINER);
-  return { metadata: { ...metadata, labels: { ...metadata.labels, debug: 'true' } }, spec };
-}
-
-/** Policies neither change nor warn of the first two. The violator is denied. */
-const KINDS: Readonly<Record<string, object>> = {
-  small: podOf(CONTAINER),
-  'three containers': podOf(...['web', 'cache', 'logs'].map((name) => ({ ...CONTAINER, name }))),
-  'needs a patch': podOf({ ...CONTAINER, securityContext: { readOnlyRootFilesystem: true } }),
-  violator: violator(),
-};
-const NEEDS_PATCHES = 'needs five patches';
-const bodyOf = (pod: string): object => (pod === NEEDS_PATCHES ? UNPATCHED_POD : KINDS[pod]);
-
-/** It breaks each validating policy. */
-const BAD = {
-  metadata: { name: 'bad' },
-  spec: {
-    hostNetwork: true,
-    priorityClassName: 'system-node-critical',
-    volumes: [{ name: 'token', emptyDir: {} }],
-    containers: [
-      {
-        name: 'a',
-        image: 'a',
-        env: [
-          { name: 'PASSWORD', value: 'a' },
-          { name: 'B', valueFrom: { secretKeyRef: { name: 'b', key: 'b' } } },
-        ],
-        securityContext: { privileged: true },
-        volumeMounts: [{ name: 'token', mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }],
-      },
-    ],
-  },
-};
 
 /** Measures all modes in turns. */
 export async function measureCluster(programs: string, options: Options): Promise<readonly Figures[]> {
@@ -234,17 +168,6 @@ export async function measureCluster(programs: string, options: Options): Promis
   }
 }
 
-interface Setting {
-  readonly mode: string;
-  /** Set if it evaluates no policy. */
-  readonly isFloor?: boolean;
-  readonly pids: Webhook['pids'];
-  start(): Promise<void>;
-  end(): Promise<void>;
-}
-
-const NO_PROCESSES = (): readonly number[] => [];
-
 /**
  * Sends a Pod that passes a prefilter until each process of a webhook is warm. The requests in flight rise one by
  * one: Lambda starts an instance for each, and on a busy machine eight starts at once exceed the webhook's timeout.
@@ -253,88 +176,6 @@ async function warmUp(client: Client, pod: string, pids: Webhook['pids']): Promi
   for (let inFlight = 1; inFlight <= IN_FLIGHT; inFlight++) await send(client, pod, 10 * inFlight, inFlight);
 
   await send(client, pod, WARM_UP * pids().length, IN_FLIGHT);
-}
-
-/** The defaults of `sync` and of `connect`. */
-const PREFILTER = { prefilter: true, failClosed: true };
-const FAIL_CLOSED = { failClosed: true };
-
-type FailMode = Pick<RoutingOptions, 'prefilter' | 'failClosed'>;
-
-function configurationsFor(
-  compiled: CompiledPolicies,
-  { url, certificate }: Webhook,
-  settings: Omit<RoutingOptions, 'service'>,
-): readonly WebhookConfiguration[] {
-  const options = {
-    url,
-    caBundle: certificate,
-    name: 'bench',
-    kubernetes: DEFAULT_VERSION,
-    timeoutSeconds: TIMEOUT_SECONDS,
-    ...settings,
-  };
-  return webhookConfigurations(compiled, options).documents.map(({ object }) => object);
-}
-
-/** Only `BAD` passes the conditions, since a mode must show that it is in force. That costs about as little as `false`. */
-function withFalseConditions(all: readonly WebhookConfiguration[]): readonly WebhookConfiguration[] {
-  const matchConditions = [{ name: 'floor', expression: "request.?name.orValue('') == 'bad'" }];
-  return all.map((one) => ({
-    ...one,
-    webhooks: (one.webhooks ?? []).map((webhook) => ({ ...webhook, matchConditions })),
-  }));
-}
-
-/** A mode in which the API server calls a webhook. */
-function webhook(
-  client: Client,
-  mode: string,
-  pids: Webhook['pids'],
-  configurations: readonly WebhookConfiguration[],
-): Setting {
-  const kinds = configurations.map((object) => ({ object, path: `${REGISTRATION}/${object.kind.toLowerCase()}s` }));
-  return {
-    mode,
-    pids,
-    start: async () => {
-      for (const { object, path } of kinds) await client.create(path, object);
-    },
-    end: async () => {
-      for (const { path } of kinds) await client.send('DELETE', path);
-    },
-  };
-}
-
-async function inCluster(
-  cluster: Cluster,
-  verb: 'apply' | 'delete',
-  documents: readonly Pick<Manifest, 'object'>[],
-): Promise<void> {
-  const list = { apiVersion: 'v1', kind: 'List', items: documents.map(({ object }) => object) };
-  const flag = verb === 'delete' ? '--wait=false' : '--server-side';
-  await cluster.kubectl([verb, '-f', '-', flag], JSON.stringify(list));
-}
-
-/** Native policies are reloaded once a second, so the last of an apply may come into force that much after the first. */
-const RELOAD_MS = 1_200;
-
-/**
- * Sends a bad Pod until it has got warnings, or none, for `RELOAD_MS`: the API server uses policies and webhooks a moment after they were
- * made. Resolves to the latency of the slowest request, in milliseconds.
- */
-async function untilWarned(client: Client, expected: boolean): Promise<number> {
-  let slowest = 0;
-  let since: number | undefined;
-  for (let tries = 1; since === undefined || performance.now() - since < RELOAD_MS; tries++) {
-    const started = performance.now();
-    const { status, text, warnings } = await client.send('POST', PODS, BAD);
-    slowest = Math.max(slowest, performance.now() - started);
-    if (warnings.length > 0 === expected) since ??= performance.now();
-    if (tries === 300) throw new Error(`a bad Pod gets ${warnings.length} warnings, and ${status}: ${text}`);
-    await sleep(100);
-  }
-  return slowest;
 }
 
 /** What each program writes around the name and the message of a policy. */
@@ -423,24 +264,6 @@ async function callsSoFar(client: Client): Promise<number> {
 
   const lines = text.match(/^apiserver_admission_webhook_request_total.*/gm) ?? [];
   return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
-}
-
-/** The latencies in milliseconds. */
-async function send(client: Client, pod: string, requests: number, inFlight: number): Promise<readonly number[]> {
-  const times: number[] = [];
-  let left = requests;
-  const lane = async (): Promise<void> => {
-    while (left-- > 0) {
-      const started = performance.now();
-      const { status, text, warnings } = await client.send('POST', PODS, bodyOf(pod));
-      times.push(performance.now() - started);
-      if (status !== 201 && !(pod === 'violator' && text.includes(DENIAL))) throw new Error(text);
-      if (pod !== 'violator' && warnings.some((warning) => warning !== EMPTY_WARNING))
-        throw new Error(`a warning: ${warnings[0]}`);
-    }
-  };
-  await Promise.all(Array.from({ length: inFlight }, lane));
-  return times;
 }
 
 function medians(runs: readonly Run[], pod: string): Run {
