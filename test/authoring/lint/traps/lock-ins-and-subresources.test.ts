@@ -198,6 +198,11 @@ it.each([
   ['a binding that needs a label', scaling(selecting('{matchLabels: {a: b}}')), ''],
   ['one that needs a key', scaling(selecting('{matchExpressions: [{key: a, operator: Exists}]}')), ''],
   ['one that a label switches off', scaling(selecting(OPT_OUT)), 'deployments/scale'],
+  [
+    'a policy that needs a label',
+    mutating({ rule: rule('deployments/scale'), spec: LABELLING, match: 'objectSelector: {matchLabels: {a: b}}' }),
+    '',
+  ],
   ['a Scale', labelling('deployments/scale'), 'deployments/scale'],
   ['an Eviction', labelling('pods, pods/eviction'), 'pods/eviction'],
   ['all subresources of Pods', labelling('"pods/*"'), 'pods/eviction'],
