@@ -18,7 +18,7 @@ export async function refresh(
   const isDryRun = args.given('dry-run');
   const isJson = args.text('output') === 'json';
 
-  const { others, ...request } = await refreshRequest(fleet, out);
+  const { others, leftOut, ...request } = await refreshRequest(fleet, out);
   const needsSync = Boolean(request.only?.length);
   const code = needsSync || isJson ? await sync(request) : 0;
 
@@ -32,6 +32,6 @@ export async function refresh(
     .map(({ name }) => name);
   const line = `${isDryRun ? 'would renew' : 'renewed'} the URLs of ${someOf(renewed, 'clusters')}\n`;
   if (renewed.length > 0) (isJson ? io.err : io.out)(line);
-  else if (!needsSync && !isJson) io.err('no cluster needs a refresh\n');
+  else if (!needsSync && leftOut.length === 0 && !isJson) io.err('no cluster needs a refresh\n');
   return code;
 }

@@ -16,6 +16,7 @@ import { readClusters } from '../documents/clusters.ts';
 import { contextOf, declaredIn } from '../documents/connection.ts';
 import { isPromotion } from '../documents/revision-reasons.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import { syncCommand } from '../hints.ts';
 import { areNativeCopiesDue } from '../installation/native-copies.ts';
 import { outageIn } from '../installation/outage.ts';
 import type { Installed } from '../objects/installed.ts';
@@ -31,6 +32,15 @@ import type { SyncRequest } from './plan-channels.ts';
 export interface RefreshRequest extends SyncRequest {
   /** The webhooks of the clusters that it does not select, as far as they could be read. */
   readonly others: ReadonlyMap<string, Installed>;
+  /** The clusters that may need a refresh, but cannot get one. A notice has given the reason for each. */
+  readonly leftOut: readonly string[];
+}
+
+/** Whether a cluster gets a refresh now. */
+interface Decision {
+  readonly isDue: boolean;
+  /** Why it gets none, although it may need one. */
+  readonly obstacle?: string;
 }
 
 /**
@@ -48,58 +58,73 @@ export async function refreshRequest(fleet: Fleet, out: string | undefined): Pro
   const { clusters } = await readClusters(store);
   const declared = [...clusters].filter(([name]) => declaredIn(project, name));
   const others = new Map<string, Installed>();
+  const leftOut: string[] = [];
+  const leaveOut = (name: string, obstacle: string): void => {
+    fleet.notify(`${name} is not refreshed: ${obstacle}`);
+    leftOut.push(name);
+  };
+
   const selectIfDue = async ([name, cluster]: readonly [string, Cluster]): Promise<readonly string[]> => {
     const webhooks = await targetOf(fleet, delivery, name, contextOf(project, name, cluster)).readWebhooks();
     // A cluster that does not answer may be suspended, and `doctor` reports it.
-    if (webhooks instanceof InputError) fleet.notify(`${name} is not refreshed: ${webhooks.message}`);
-    else if (await isDue(fleet, name, cluster, delivery, webhooks)) return [name];
-    else others.set(name, webhooks);
+    if (webhooks instanceof InputError) {
+      leaveOut(name, webhooks.message);
+      return [];
+    }
+
+    const { isDue, obstacle } = await decide(fleet, name, cluster, delivery, webhooks);
+    if (isDue) return [name];
+
+    if (obstacle !== undefined) leaveOut(name, obstacle);
+    others.set(name, webhooks);
     return [];
   };
   const due = await pMap(declared, selectIfDue, IN_PARALLEL);
 
   const [compiled, bundle] = await Promise.all([archive.policies(digest), fetchBundle(store, digest)]);
-  return { compiled, bundle, out, noPublish: true, keepsSuspensions: true, only: due.flat(), others };
+  return { compiled, bundle, out, noPublish: true, keepsSuspensions: true, only: due.flat(), others, leftOut };
 }
 
-async function isDue(
+async function decide(
   fleet: Fleet,
   name: string,
   cluster: Cluster,
   delivery: SyncDelivery,
   webhooks: Installed,
-): Promise<boolean> {
-  if (isSuspended(webhooks)) return false;
+): Promise<Decision> {
+  if (isSuspended(webhooks)) return { isDue: false };
 
   const isWaiting = await targetOf(fleet, delivery, name, contextOf(fleet.project, name, cluster)).isWaiting();
   const [routing] = webhooks.routings;
-  if (isWaiting || routing === undefined) return isWaiting;
+  if (isWaiting || routing === undefined) return { isDue: isWaiting };
 
   const { channel } = await existingChannel(fleet.store, cluster.channel);
   const pin = pinFor(channel, name, cluster, routing);
-  if (!pin) return false;
+  if (!pin) return { isDue: false };
 
   // `promote` and `rollback` update only such clusters themselves.
   const { appliesAtOnce } = wayOf(delivery);
   const obstacle = appliesAtOnce ? await findUnrenewedPromotion(fleet, name, cluster, channel) : undefined;
-  if (obstacle !== undefined) {
-    fleet.notify(`${name} is not refreshed: ${obstacle}`);
-    return false;
-  }
+  if (obstacle !== undefined) return { isDue: false, obstacle };
 
   const served = { ...pin, routing };
   const hasExpired = await hasExpiredException(fleet, name, cluster, served);
-  if (!(await lacksMove(fleet, name, cluster, channel, served))) return hasExpired;
+  if (!(await lacksMove(fleet, name, cluster, channel, served))) return { isDue: hasExpired };
 
   // What has kept the move away from a cluster keeps this sync away too. It comes first, since a new address would
   // look like an edit.
   const unsynced = await readUnsyncedChange(fleet, name, delivery, channel);
   if (unsynced !== undefined) {
-    fleet.notify(`${name} is not refreshed: ${UNSYNCED} (${unsynced})`);
-    return false;
+    const sync = syncCommand(fleet.project, delivery, '--no-publish');
+    const effect = `Its webhooks and native policies stay as they are until ${sync}`;
+    return {
+      isDue: false,
+      obstacle: `${UNSYNCED} (${unsynced}). ${effect}, which also delivers that change, and ends all suspensions of clusters`,
+    };
   }
+
   // An edit may be a step of an emergency.
-  return hasExpired || !appliesAtOnce || (await findHandEdit(fleet, name, cluster, webhooks)) === undefined;
+  return { isDue: hasExpired || !appliesAtOnce || (await findHandEdit(fleet, name, cluster, webhooks)) === undefined };
 }
 
 /** Plans a cluster, and names the first change that comes from postern.yaml. If no plan can be made, the sync says why. */

@@ -5,7 +5,7 @@ import { diagnose, fleetStatus, suspendCluster, syncFleet } from '#fleet/operati
 import { exportedFleet } from '../../../fleet/operations/exported-fleet.ts';
 import { createWorld } from '../../../fleet/operations/world.ts';
 import { testIo } from '../../../support/fake-io.ts';
-import { mutation, NOT_BAD, object, policy, requestOf } from '../../../support/fixtures/manifests.ts';
+import { mutation, NATIVE, NOT_BAD, object, policy, requestOf } from '../../../support/fixtures/manifests.ts';
 
 const MESSAGE = 'ask the network team';
 const POLICIES = [
@@ -169,6 +169,22 @@ describe('in a cluster of a direct sync', () => {
 
     expect(await fleet.later()).toMatchObject({ code: 0, out: '' });
     expect(fleet.world.writes).toEqual([]);
+  });
+
+  it('a cluster that lacks a rollback and has an unsynced setting gets the step that works, and no all-clear', async () => {
+    const { world } = await synced();
+    await world.sync([...POLICIES, policy('secrets', NOT_BAD, { resources: ['secrets'], ...NATIVE })]);
+    expect((await runRefresh(world.fleet())).err).toBe('no cluster needs a refresh\n');
+    await world.move({ kind: 'rollback' });
+    world.project.clusters.prod.timeoutSeconds = 9;
+
+    const notes = [];
+    expect(await runRefresh(world.fleet({ notify: (text) => notes.push(text) }))).toEqual({
+      code: 0,
+      out: '',
+      err: '',
+    });
+    expect(notes).toEqual([expect.stringMatching(/^prod is not refreshed: .* until `postern sync --no-publish`/)]);
   });
 
   it('a restored cluster keeps its verdicts, and gets its messages back with the next refresh', async () => {
