@@ -58,9 +58,10 @@ export const publishVerb: Verb = defineVerb({
     if (!bundle) return 1;
 
     const overrides = overridesOf(args);
+    const origin = { isFromFile: given !== undefined, isFromPaths: args.paths.length > 0 };
     return runMove(
       fleet,
-      { kind: 'publish', channel: name, bundle, isFromFile: given !== undefined, candidate, expires, ...overrides },
+      { kind: 'publish', channel: name, bundle, ...origin, candidate, expires, ...overrides },
       args,
       io,
       { allowStale: args.given('allow-stale') },

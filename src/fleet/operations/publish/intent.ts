@@ -56,6 +56,8 @@ export type Intent = IntentBase &
         readonly bundle: BundleToPublish;
         /** The bundle was given as a file, so the project's sources may have other policies. */
         readonly isFromFile?: boolean;
+        /** The command has named its paths, which need not be the project's sources. */
+        readonly isFromPaths?: boolean;
         /** Makes it a canary or a shadow. */
         readonly candidate?: Omit<Candidate, 'digest'> | undefined;
         /**

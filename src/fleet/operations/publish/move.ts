@@ -246,6 +246,7 @@ async function syncAfter(
   // After a promotion or a rollback, the checkout can have any drafts.
   const mustKeep =
     intent.kind === 'promote' ||
+    (intent.kind === 'publish' && intent.isFromPaths) ||
     restored ||
     isFromFile ||
     (!bringsSources && (await syncWouldReplace({ project, store }, projectChannel)));

@@ -118,10 +118,10 @@ it('warns of the help and the severities that only a publication of the sources 
   expect(await run('publish', file)).toMatchObject({ code: 0, err: '' });
 });
 
-it('the advised sync does not replace the bundle with the sources', async () => {
+it.each(['isFromFile', 'isFromPaths'])('with %s, the advised sync does not publish the sources', async (origin) => {
   const world = await createWorld({ prod: {} });
   await world.sync([policy('maps')]);
-  const plan = await world.publish([policy('pods', 'true', { resources: ['pods'] })], { isFromFile: true });
+  const plan = await world.publish([policy('pods', 'true', { resources: ['pods'] })], { [origin]: true });
 
   expect(plan).toMatchObject({ pending: ['prod'], sync: '`postern sync --no-publish`' });
 });
