@@ -215,7 +215,7 @@ async function checkRollbacks(
   if (objects.length === 0) return undefined;
 
   const problem = `${channel} has rolled back ${someOf(objects, 'objects')}`;
-  const warning = `${problem}, and these policies bring that change back: revert it in your files, or add \`--republish\``;
+  const warning = `${problem}, and this would bring that change back: revert it in your files, or add \`--republish\``;
   return { warning, error: new UndoesRollback(withholds ? problem : warning) };
 }
 
