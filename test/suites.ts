@@ -190,6 +190,7 @@ const ROWS: readonly (readonly [Partial<Settings>, patterns: readonly string[]])
       'cluster/platforms/lambda', // production/production
       'cluster/platforms/worker', // platforms/from-clone
       'cluster/prefilter/prefilter-fleet', // prefilter/outage, prefilter/failures, production/production
+      'cluster/production/leaked-key', // docs, production/production
       'cluster/upgrade/chart-upgrade', // node/kubelet, compat/last-release
     ],
   ],
