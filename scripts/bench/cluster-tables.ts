@@ -1,6 +1,6 @@
 /** Turns the figures of `npm run bench -- cluster` into tables. All times are milliseconds for one request. */
 
-/** The medians of all rounds, for one kind of Pod in one mode. A mode is one way to enforce the policies. */
+/** The medians of all rounds and turns, for one kind of Pod in one mode. A mode is one way to enforce the policies. */
 export interface Figures {
   readonly mode: string;
   readonly pod: string;

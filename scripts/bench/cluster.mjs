@@ -1,10 +1,11 @@
 /**
- * `npm run bench -- cluster [--rounds 7 --requests 200 --distances 10,40 --platforms --peers --patches --floor --mutations 20 --write]`: admission in a real API server, native and by webhook. Needs Go for
+ * `npm run bench -- cluster [--rounds 3 --requests 120 --turns 50 --distances 10,40 --platforms --peers --patches --floor --mutations 20 --write]`: admission in a real API server, native and by webhook. Needs Go for
  * the first run. `--peers` adds Kyverno and Gatekeeper, and leaves out policies that they cannot run as postern does.
  * It then measures a Pod that needs five patches beside Kyverno. `--patches` measures only that.
+ * `--rounds` of `--requests` give the CPU time, and `--turns` of a few requests give the latency.
  * `--platforms` adds the Worker and the Lambda handler. `--distances` are round-trip times in milliseconds.
  * `--floor` compares only the prefilter with its floor, and writes nothing.
- * `--mutations` replaces the shipped policies by one validation and so many mutations that must run in order.
+ * `--mutations` replaces the shipped policies by two validations and so many mutations that must run in order.
  * `--write` puts the figures of `--peers` or `--mutations` into docs/maintainers/benchmarks.md, and with `--peers --platforms` also into the README.
  */
 import { loadavg } from 'node:os';
@@ -20,8 +21,9 @@ import * as tables from './cluster-tables.ts';
 
 const { values } = parseArgs({
   options: {
-    rounds: { type: 'string', default: '7' },
-    requests: { type: 'string', default: '200' },
+    rounds: { type: 'string', default: '3' },
+    requests: { type: 'string', default: '120' },
+    turns: { type: 'string', default: '50' },
     distances: { type: 'string', default: '10,40' },
     peers: { type: 'boolean', default: false },
     patches: { type: 'boolean', default: false },
@@ -35,7 +37,7 @@ const programs = await clusterPrograms(console.error);
 if (programs === undefined) process.exit(0);
 
 const mutations = Number(values.mutations);
-/** Added times scatter by about this much between runs, in milliseconds. The many rounds of `--floor` resolve more. */
+/** Added times scatter by about this much between runs, in milliseconds. The many requests of `--floor` resolve more. */
 const noiseMs = values.floor ? 0.1 : 0.5;
 
 const validated = values.patches ? undefined : await measurePolicies();
@@ -83,6 +85,7 @@ async function measure(options) {
     distances: values.distances.split(',').filter(Boolean).map(Number),
     rounds: Number(values.rounds),
     requests: Number(values.requests),
+    turns: Number(values.turns),
     progress: (text) => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`),
   });
   if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
@@ -96,7 +99,7 @@ async function measure(options) {
 function report(figures, subject, peer) {
   const base = figures.find(({ mode }) => mode === tables.NO_POLICIES);
   const note = [
-    `${subject}, medians of ${values.rounds} rounds of ${values.requests} Pods, load average ${loadavg()[1].toFixed(1)}.`,
+    `${subject}, medians of ${values.turns} turns and of ${values.rounds} rounds of ${values.requests} Pods, load average ${loadavg()[1].toFixed(1)}.`,
     `Without policies a small Pod takes ${base.latency.toFixed(1)} ms.`,
   ].join(' ');
   const added = tables.addedTimesTable(figures, noiseMs);

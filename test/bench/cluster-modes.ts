@@ -3,8 +3,10 @@ import type { Manifest } from '#compiler/manifest';
 import { type RoutingOptions, type WebhookConfiguration, webhookConfigurations } from '#compiler/webhook';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
+import { NATIVE } from '../../scripts/bench/cluster-tables.ts';
 import type { Cluster } from '../cluster/harness/cluster.ts';
 import type { Client } from '../compiler/webhook/api-client.ts';
+import type { Labels } from './cluster-pods.ts';
 import type { Webhook } from './webhooks.ts';
 
 const REGISTRATION = 'apis/admissionregistration.k8s.io/v1';
@@ -16,7 +18,8 @@ export interface Setting {
   /** Set if it evaluates no policy. */
   readonly isFloor?: boolean;
   readonly pids: Webhook['pids'];
-  start(): Promise<void>;
+  /** With `only`, the mode judges only the Pods that have these labels, so that other modes can be in force beside it. */
+  start(only?: Labels): Promise<void>;
   end(): Promise<void>;
 }
 
@@ -60,25 +63,53 @@ export function webhook(
   pids: Webhook['pids'],
   configurations: readonly WebhookConfiguration[],
 ): Setting {
-  const kinds = configurations.map((object) => ({ object, path: `${REGISTRATION}/${object.kind.toLowerCase()}s` }));
+  const pathOf = ({ kind }: WebhookConfiguration): string => `${REGISTRATION}/${kind.toLowerCase()}s`;
   return {
     mode,
     pids,
-    start: async () => {
-      for (const { object, path } of kinds) await client.create(path, object);
+    start: async (only) => {
+      for (const configuration of configurations)
+        await client.create(pathOf(configuration), only ? narrowWebhooks(configuration, only) : configuration);
     },
     end: async () => {
-      for (const { path } of kinds) await client.send('DELETE', path);
+      for (const configuration of configurations) await client.send('DELETE', pathOf(configuration));
     },
   };
 }
 
-export async function inCluster(
-  cluster: Cluster,
-  verb: 'apply' | 'delete',
-  documents: readonly Pick<Manifest, 'object'>[],
-): Promise<void> {
-  const list = { apiVersion: 'v1', kind: 'List', items: documents.map(({ object }) => object) };
-  const flag = verb === 'delete' ? '--wait=false' : '--server-side';
-  await cluster.kubectl([verb, '-f', '-', flag], JSON.stringify(list));
+/** The mode in which the API server runs the policies itself. */
+export function native(cluster: Cluster, documents: readonly Manifest[]): Setting {
+  const objects = documents.map(({ object }) => object);
+  const kubectl = async (args: readonly string[], items: readonly object[]): Promise<void> => {
+    await cluster.kubectl([...args, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  };
+  return {
+    mode: NATIVE,
+    pids: NO_PROCESSES,
+    start: (only) =>
+      kubectl(['apply', '--server-side'], only ? objects.map((object) => narrowBinding(object, only)) : objects),
+    end: () => kubectl(['delete', '--wait=false'], objects),
+  };
+}
+
+/** Returns a configuration that selects only objects with these labels. Its name contains them, so that it replaces no other. */
+function narrowWebhooks(configuration: WebhookConfiguration, labels: Labels): object {
+  const { metadata, webhooks = [] } = configuration;
+  return {
+    ...configuration,
+    metadata: { ...metadata, name: [metadata.name, ...Object.values(labels)].join('-') },
+    webhooks: webhooks.map((webhook) => selecting(webhook, labels)),
+  };
+}
+
+/** Returns a binding that selects only objects with these labels, and any other object as it is. */
+function narrowBinding(object, labels: Labels): object {
+  if (!object.kind.endsWith('PolicyBinding')) return object;
+
+  return { ...object, spec: { ...object.spec, matchResources: selecting(object.spec.matchResources ?? {}, labels) } };
+}
+
+function selecting(match, labels: Labels): object {
+  const matchLabels = { ...match.objectSelector?.matchLabels, ...labels };
+  return { ...match, objectSelector: { ...match.objectSelector, matchLabels } };
 }

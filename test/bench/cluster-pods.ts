@@ -57,6 +57,12 @@ export const KINDS: Readonly<Record<string, object>> = {
 export const NEEDS_PATCHES = 'needs five patches';
 const bodyOf = (pod: string): object => (pod === NEEDS_PATCHES ? UNPATCHED_POD : KINDS[pod]);
 
+export type Labels = Readonly<Record<string, string>>;
+
+function withLabels(pod, labels?: Labels): object {
+  return labels ? { ...pod, metadata: { ...pod.metadata, labels: { ...pod.metadata.labels, ...labels } } } : pod;
+}
+
 /** It breaks each validating policy. */
 export const BAD = {
   metadata: { name: 'bad' },
@@ -86,12 +92,12 @@ const RELOAD_MS = 1_200;
  * Sends a bad Pod until it has got warnings, or none, for `RELOAD_MS`: the API server uses policies and webhooks a moment after they were
  * made. Resolves to the latency of the slowest request, in milliseconds.
  */
-export async function untilWarned(client: Client, expected: boolean): Promise<number> {
+export async function untilWarned(client: Client, expected: boolean, labels?: Labels): Promise<number> {
   let slowest = 0;
   let since: number | undefined;
   for (let tries = 1; since === undefined || performance.now() - since < RELOAD_MS; tries++) {
     const started = performance.now();
-    const { status, text, warnings } = await client.send('POST', PODS, BAD);
+    const { status, text, warnings } = await client.send('POST', PODS, withLabels(BAD, labels));
     slowest = Math.max(slowest, performance.now() - started);
     if (warnings.length > 0 === expected) since ??= performance.now();
     if (tries === 300) throw new Error(`a bad Pod gets ${warnings.length} warnings, and ${status}: ${text}`);
@@ -106,13 +112,15 @@ export async function send(
   pod: string,
   requests: number,
   inFlight: number,
+  labels?: Labels,
 ): Promise<readonly number[]> {
+  const body = withLabels(bodyOf(pod), labels);
   const times: number[] = [];
   let left = requests;
   const lane = async (): Promise<void> => {
     while (left-- > 0) {
       const started = performance.now();
-      const { status, text, warnings } = await client.send('POST', PODS, bodyOf(pod));
+      const { status, text, warnings } = await client.send('POST', PODS, body);
       times.push(performance.now() - started);
       if (status !== 201 && !(pod === 'violator' && text.includes(DENIAL))) throw new Error(text);
       if (pod !== 'violator' && warnings.some((warning) => warning !== EMPTY_WARNING))
@@ -121,4 +129,14 @@ export async function send(
   };
   await Promise.all(Array.from({ length: inFlight }, lane));
   return times;
+}
+
+/** Calls of webhooks, as the API server counts them. Throws if one has failed open, which can look like a fast one. */
+export async function callsSoFar(client: Client): Promise<number> {
+  const { text } = await client.send('GET', 'metrics');
+  const [failures] = /^apiserver_admission_webhook_fail_open_count.*/m.exec(text) ?? [];
+  if (failures) throw new Error(`a call has failed, so the figures would be wrong: ${failures}`);
+
+  const lines = text.match(/^apiserver_admission_webhook_request_total.*/gm) ?? [];
+  return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
 }

@@ -12,24 +12,34 @@ import {
   FALSE_CONDITIONS,
   type Figures,
   hostModes,
-  NATIVE,
   NO_POLICIES,
 } from '../../scripts/bench/cluster-tables.ts';
 import { startCluster } from '../cluster/harness/cluster.ts';
 import { type Client, connect } from '../compiler/webhook/api-client.ts';
 import { shippedDocuments } from '../support/fixtures/shipped.ts';
+import { measureLatencies } from './cluster-latency.ts';
 import {
   configurationsFor,
   FAIL_CLOSED,
   type FailMode,
-  inCluster,
   NO_PROCESSES,
+  native,
   PREFILTER,
   type Setting,
   webhook,
   withFalseConditions,
 } from './cluster-modes.ts';
-import { BAD, DENIAL, denyingPolicy, KINDS, NEEDS_PATCHES, PODS, send, untilWarned } from './cluster-pods.ts';
+import {
+  BAD,
+  callsSoFar,
+  DENIAL,
+  denyingPolicy,
+  KINDS,
+  NEEDS_PATCHES,
+  PODS,
+  send,
+  untilWarned,
+} from './cluster-pods.ts';
 import { cpuTime, median, totalCpuTime } from './measuring.ts';
 import { orderedMutations } from './ordered-mutations.ts';
 import { DENYING, type Peer } from './peers.ts';
@@ -51,9 +61,12 @@ export interface Options {
   readonly platforms: boolean;
   /** Round-trip times to the Node server, in milliseconds, besides the loopback. */
   readonly distances: readonly number[];
+  /** For the CPU time: how often each mode is applied, and how many Pods of each kind it then gets. */
   readonly rounds: number;
   readonly requests: number;
-  /** Measures only the prefilter and its floor, for the small Pod. That leaves time for many rounds. */
+  /** For the latency: how often each mode gets a few Pods of each kind. */
+  readonly turns: number;
+  /** Measures only the prefilter and its floor, for the small Pod. That leaves time for many rounds and turns. */
   readonly isFloorOnly: boolean;
   /** Called when something takes long. */
   progress(text: string): void;
@@ -117,12 +130,7 @@ export async function measureCluster(programs: string, options: Options): Promis
       settings.push({ ...webhook(client, FALSE_CONDITIONS, NO_PROCESSES, neverCalled), isFloor: true });
     }
 
-    settings.push({
-      mode: NATIVE,
-      pids: NO_PROCESSES,
-      start: () => inCluster(cluster, 'apply', documents),
-      end: () => inCluster(cluster, 'delete', documents),
-    });
+    settings.push(native(cluster, documents));
     const policies = documents.filter(({ kind }) => kind === 'ValidatingAdmissionPolicy');
     for (const peer of options.peers) {
       options.progress(`starting ${peer.name}`);
@@ -161,7 +169,11 @@ export async function measureCluster(programs: string, options: Options): Promis
         await untilWarned(client, false);
       }
     }
-    return modes.flatMap(({ mode, runs }) => kinds.map((pod) => ({ mode, ...medians(runs, pod) })));
+
+    const latencyOf = await measureLatencies(client, modes, kinds, options);
+    return modes.flatMap(({ mode, runs }) =>
+      kinds.map((pod) => ({ mode, latency: latencyOf(mode, pod), ...medians(runs, pod) })),
+    );
   } finally {
     client.close();
     await Promise.all(started.map(({ stop }) => stop()));
@@ -234,7 +246,7 @@ async function compareStoredPods(client: Client, settings: readonly Setting[]): 
   }
 }
 
-type Run = Omit<Figures, 'mode'>;
+type Run = Omit<Figures, 'mode' | 'latency'>;
 
 async function measure(
   client: Client,
@@ -244,26 +256,14 @@ async function measure(
   pids: Webhook['pids'],
 ): Promise<Omit<Run, 'pod' | 'pause'>> {
   const first = await callsSoFar(client);
-  const serial = Math.ceil(requests / 4);
-  const alone = await send(client, pod, serial, 1);
   const before = [cpuTime(apiServer), totalCpuTime(pids())] as const;
   await send(client, pod, requests, IN_FLIGHT);
   const spent = {
     apiServer: (cpuTime(apiServer) - before[0]) / requests,
     webhook: (totalCpuTime(pids()) - before[1]) / requests,
   };
-  const calls = ((await callsSoFar(client)) - first) / (serial + requests);
-  return { latency: median(alone), calls, ...spent };
-}
-
-/** Calls of webhooks, as the API server counts them. Throws if one has failed open, which can look like a fast one. */
-async function callsSoFar(client: Client): Promise<number> {
-  const { text } = await client.send('GET', 'metrics');
-  const [failures] = /^apiserver_admission_webhook_fail_open_count.*/m.exec(text) ?? [];
-  if (failures) throw new Error(`a call has failed, so the figures would be wrong: ${failures}`);
-
-  const lines = text.match(/^apiserver_admission_webhook_request_total.*/gm) ?? [];
-  return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
+  const calls = ((await callsSoFar(client)) - first) / requests;
+  return { calls, ...spent };
 }
 
 function medians(runs: readonly Run[], pod: string): Run {
@@ -271,7 +271,6 @@ function medians(runs: readonly Run[], pod: string): Run {
     median(runs.filter((run) => run.pod === pod).map((run) => run[key]));
   return {
     pod,
-    latency: of('latency'),
     calls: of('calls'),
     apiServer: of('apiServer'),
     webhook: of('webhook'),

@@ -11,8 +11,8 @@ const RUNS = [
   ['audit report text', /text: \d+ ms of CPU/],
   ['cel --ms 0.01', /geomean postern: \d/],
   ['check --count 5 --only library,memory', /5 objects.*MB, [\d.]+ times/s],
-  ['cluster --rounds 1 --requests 2 --distances 1', /violator ÷ native policies.*\nNode: prefilter /],
-  ['cluster --rounds 1 --requests 2 --distances 1 --mutations 6', /prefilter, 1 ms away .* \(1\)/],
+  ['cluster --rounds 1 --requests 2 --turns 1 --distances 1', /violator ÷ native policies.*\nNode: prefilter /],
+  ['cluster --rounds 1 --requests 2 --turns 1 --distances 1 --mutations 6', /prefilter, 1 ms away .* \(1\)/],
   ['facts 5', /'1 of 1'/],
   ['growth', /\d+ MB/],
   ['images', /five new images .* 35 requests/],
@@ -31,7 +31,10 @@ const RUNS = [
   ['tail', /prefilter-4 \| \d/],
 ];
 const WITH_LAMBDA = [
-  ['cluster --rounds 1 --requests 2 --distances 1 --platforms', /Worker: empty handler .*Lambda: prefilter /s],
+  [
+    'cluster --rounds 1 --requests 2 --turns 1 --distances 1 --platforms',
+    /Worker: empty handler .*Lambda: prefilter /s,
+  ],
   ['cold --rounds 1', /the floor.*an empty Worker/s],
   ['runtime fleet', /'Worker' +│ 'with a canary' +│ \d.*'Lambda'/s],
 ];
