@@ -5,16 +5,17 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { openPublishableFile } from '#apps/cli/bundle-file.ts';
 import { createSigningKey, readSigningKey } from '#runtime/bundle';
+import { fileStore } from '#runtime/store/fs.ts';
 import { createWorld } from '../../../fleet/operations/world.ts';
 import { policy } from '../../../support/fixtures/manifests.ts';
 import { runPostern } from '../../../support/run-postern.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 /** A project with its own key and store, and its compiled policies in `file`. */
-async function openProject(manifests = policy('maps'), settings = {}) {
+async function openProject(manifests = policy('maps'), { publicKeys: otherKeys = [], ...settings } = {}) {
   const folder = temporaryFolder('bundle');
   const key = await createSigningKey();
-  const publicKeys = [(await readSigningKey(key)).publicKey];
+  const publicKeys = [(await readSigningKey(key)).publicKey, ...otherKeys];
   const project = { store: 'store', policies: ['all.json'], publicKeys, ...settings };
   await mkdir(join(folder, 'store'));
   await writeFile(join(folder, 'postern.yaml'), JSON.stringify(project));
@@ -118,12 +119,22 @@ it('warns of the help and the severities that only a publication of the sources 
   expect(await run('publish', file)).toMatchObject({ code: 0, err: '' });
 });
 
-it.each(['isFromFile', 'isFromPaths'])('with %s, the advised sync does not publish the sources', async (origin) => {
+it.each([
+  ['a bundle file', ['bundle.json.gz'], 'postern sync --no-publish'],
+  ['a path', ['all.json'], 'postern sync --no-publish'],
+  ['the sources', [], 'postern sync'],
+])('after a publish of %s, the advised sync keeps what was published', async (_, paths, sync) => {
   const world = await createWorld({ prod: {} });
   await world.sync([policy('maps')]);
-  const plan = await world.publish([policy('pods', 'true', { resources: ['pods'] })], { [origin]: true });
+  const { publicKeys } = world.project;
+  const manifests = [...policy('maps'), ...policy('pods', 'true', { resources: ['pods'] })];
+  const { folder, run } = await openProject(manifests, { publicKeys, clusters: { prod: {} } });
+  const store = fileStore(join(folder, 'store'));
+  for (const key of await world.bucket.list('')) await store.putIfAbsent(key, (await world.bucket.get(key)).bytes);
 
-  expect(plan).toMatchObject({ pending: ['prod'], sync: '`postern sync --no-publish`' });
+  const { out, err } = await run('publish', ...paths.map((path) => join(folder, path)), '--deployed');
+
+  expect(out, err).toContain(`pending until \`${sync}\``);
 });
 
 it('the bundles of all releases can be published', async () => {
