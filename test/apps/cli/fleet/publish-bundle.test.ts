@@ -137,6 +137,17 @@ it.each([
   expect(out, err).toContain(`pending until \`${sync}\``);
 });
 
+it('sources that lack a policy of a published file stop, despite --allow-deletion', async () => {
+  const other = await openProject([...policy('maps'), ...policy('extra')]);
+  const { run } = await openProject(policy('maps'));
+  await run('publish', other.file);
+
+  expect(await run('publish', '--allow-deletion')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('add `--allow-any-loss`'),
+  });
+});
+
 it('the bundles of all releases can be published', async () => {
   const names = await readdir('test/compat/fixtures', { recursive: true });
   const bundles = names.filter((name) => /bundles\/sha256-/.test(name));

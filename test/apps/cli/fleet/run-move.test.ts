@@ -389,6 +389,33 @@ describe('`sync --refresh`, the second step of the workflow,', () => {
     expect(await selected(world.fleet())).toEqual([]);
   });
 
+  it('finishes a rollback without the deleted binding of a suspended policy', async () => {
+    const world = await createWorld({ prod: {} });
+    await world.sync([MAPS, COPIED]);
+    await world.sync([MAPS, COPIED, SECRETS]);
+    await world.sync([MAPS, COPIED]);
+    await suspendPolicy(world.fleet(), (await readClusters(world.store)).clusters, 'copied', 600_000);
+    world.cluster('prod').objects.delete(BINDING);
+    await run(world, ROLLBACK, { updatesClusters: false });
+
+    const { clusters } = await syncFleet(world.fleet(), await refreshRequest(world.fleet(), undefined));
+
+    expect(clusters.map(({ name, failure }) => failure ?? name)).toEqual(['prod']);
+    expect(world.cluster('prod').objects.has(BINDING)).toBe(false);
+  });
+
+  it('finishes a promotion, and leaves a running canary alone', async () => {
+    const world = await beforePromotion();
+    await run(world, PROMOTE, { updatesClusters: false });
+    await world.publish([MAPS], { candidate: { clusters: ['dev'] } });
+    world.writes.length = 0;
+
+    await syncFleet(world.fleet(), await refreshRequest(world.fleet(), undefined));
+
+    expect(await world.verdict('prod', 'Secret', 'bad')).toBe('denied');
+    expect(world.writes.filter((write) => write.includes('channels/'))).toEqual([]);
+  });
+
   it('does not deliver what was only published', async () => {
     const world = await beforePromotion();
     await world.publish([MAPS, SECRETS], { channel: 'late' });

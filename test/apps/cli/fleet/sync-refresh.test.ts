@@ -187,6 +187,17 @@ describe('in a cluster of a direct sync', () => {
     expect(notes).toEqual([expect.stringMatching(/^prod is not refreshed: .* until `postern sync --no-publish`/)]);
   });
 
+  it('a cluster that does not answer is named, and gets no all-clear', async () => {
+    const { world, prod } = await synced();
+    prod.isDown = true;
+
+    const notes = [];
+    const result = await runRefresh(world.fleet({ notify: (text) => notes.push(text) }));
+
+    expect(result).toEqual({ code: 0, out: '', err: '' });
+    expect(notes).toEqual([expect.stringMatching(/^prod is not refreshed: .*connection refused/)]);
+  });
+
   it('a restored cluster keeps its verdicts, and gets its messages back with the next refresh', async () => {
     const { prod, later } = await synced();
     await later();
