@@ -32,5 +32,5 @@ export function uncheckedLines(readers: KeyReport['readers']): string {
 export function derivedLine({ derived }: KeyReport): string {
   if (derived.length === 0) return '';
 
-  return `not joined: ${someOf(derived, 'clusters')}. A signing key can derive the token and the sender's key of such a cluster, even after its removal. After a leak, rotate them in step 6 of ${GUIDES.leak}\n`;
+  return `not joined: ${someOf(derived, 'clusters')}. A signing key can derive the token and the sender's key of such a cluster, even after its removal. After a leak, rotate them in step 7 of ${GUIDES.leak}\n`;
 }
