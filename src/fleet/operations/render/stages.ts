@@ -48,7 +48,7 @@ export function stageOf(
   const lacksProof = wantedSettings(input).failClosed && !connection.failClosed;
 
   const waitsFor = [
-    lacksFacts && factsText(input, connection, credentials),
+    lacksFacts && factsText(input, connection, credentials) + suspensionText(given),
     lacksProof && connection.sender && `its sender's report, because ${NEEDS_PROOF}`,
     credentials.waitsFor,
     given.heldBack?.waitsFor,
@@ -105,6 +105,12 @@ function isProvided(
 function arePresentWebhooksSafer({ lastRendered: last }: Preconditions, needed: FactsScope): boolean {
   if (!last || last.installed.configurations.length === 0) return false;
   return isSuspended(last.installed) || !last.routing || !holdsScope(last.routing.facts, needed);
+}
+
+/** Suspended webhooks are kept while facts are missing, although the user has synced to end the suspension. */
+function suspensionText({ lastRendered: last }: Preconditions): string {
+  if (!last || !isSuspended(last.installed)) return '';
+  return ' (the cluster stays suspended, and admits everything, until you sync again after that)';
 }
 
 function factsText({ project, published }: RenderInput, { facts }: Connection, { keys }: AcceptedCredentials): string {
