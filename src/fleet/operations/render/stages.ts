@@ -110,7 +110,7 @@ function arePresentWebhooksSafer({ lastRendered: last }: Preconditions, needed: 
 /** Suspended webhooks are kept while facts are missing, although the user has synced to end the suspension. */
 function suspensionText({ lastRendered: last }: Preconditions): string {
   if (!last || !isSuspended(last.installed)) return '';
-  return ' (the cluster stays suspended, and admits everything, until you sync again after that)';
+  return ' (its webhooks stay suspended, and admit everything, until you sync again after that)';
 }
 
 function factsText({ project, published }: RenderInput, { facts }: Connection, { keys }: AcceptedCredentials): string {

@@ -169,7 +169,7 @@ describe('a change in two stages', () => {
     await fleet.apply();
 
     expect(waiting).toContain('lacks facts');
-    expect(waiting.includes('stays suspended, and admits everything')).toBe(isSuspended);
+    expect(waiting.includes('webhooks stay suspended, and admit everything')).toBe(isSuspended);
     expect((await fleet.verdicts()).includes('denied')).toBe(!isSuspended);
   });
 
