@@ -9,7 +9,7 @@ import { observeWithAccess } from '../plan/observation.ts';
 import { withOneListing } from '../plan/one-listing.ts';
 import { refuseUnlistedOpenShift } from '../plan/platform-namespaces.ts';
 import { requireSwitchRights } from '../plan/present.ts';
-import { hasUnknownToken, refuseRestoredStore } from '../plan/restored-store.ts';
+import { refuseRestoredStore } from '../plan/restored-store.ts';
 import { listSuspendedBindings } from '../plan/suspended-bindings.ts';
 import { applyPlan } from './apply.ts';
 import type { Delivery, DeliveryResult } from './delivery.ts';
@@ -20,10 +20,8 @@ export const TO_CLUSTER: Delivery<DeliveryResult> = {
     const client = withOneListing(fleet.cluster(asked.settings.context ?? asked.name));
     const known = await observeWithAccess(readingWith(client, fleet), asked, before, { checksOwner: true });
 
-    // The former owner knows the token in use, and would still take the cluster for its own. A restored store
-    // would give the cluster a token back that was revoked since the backup.
-    const hasUnfitToken = known.isTakenOver || hasUnknownToken(before, known.observed.installed);
-    const needsNewToken = hasUnfitToken && asked.credentials.kind === 'derived';
+    // The former owner knows the token in use, and would still take the cluster for its own.
+    const needsNewToken = known.isTakenOver && asked.credentials.kind === 'derived';
     const request = needsNewToken ? { ...asked, rotates: true } : asked;
     const input = await readRenderInput(
       fleet,

@@ -40,6 +40,11 @@ const RECORD = v.object({
   uid: v.exactOptional(v.string()),
   /** The newest token is derived from this and the signing key. */
   salt: v.exactOptional(v.string()),
+  /**
+   * The digests of the unknown tokens for which the cluster last got a new one. Its webhooks keep them until the user
+   * applies the result of `connect`, and a second run must not replace the new token meanwhile. They are not accepted.
+   */
+  replacedTokens: v.exactOptional(v.array(v.string())),
   /** The suffixes of URLs that count, the newest last. `''` stands for URLs without one (suffixes.ts). */
   suffixes: v.exactOptional(v.array(v.string())),
   /** The half day in which the newest suffix was made, counted from the epoch. */

@@ -3,7 +3,7 @@
  * that was stored after the backup, and its channel may have lost a promotion with it.
  */
 import { InputError } from '#engine/diagnostics';
-import { type Cluster, readChannel, urlRoutingOf } from '#runtime/bundle';
+import { readChannel, urlRoutingOf } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { revisionIfKept } from '../documents/channels.ts';
 import { readClusters } from '../documents/clusters.ts';
@@ -53,15 +53,6 @@ export async function refuseRestoredStore(
       `its webhooks are newer than the store, as after a restore of the bucket, so the channel ${channelName} may have lost policies, and the cluster was left alone. Publish to that channel what it ran last, and then run ${sync} (${GUIDE})`,
     );
   }
-}
-
-/**
- * Whether a cluster's webhooks have only tokens that its stored document does not know. One of the two is then from a
- * backup, and nothing shows which.
- */
-export function hasUnknownToken(stored: Cluster | undefined, installed: Installed | undefined): boolean {
-  const inUse = installed?.tokenDigests ?? [];
-  return stored !== undefined && inUse.length > 0 && !inUse.some((digest) => stored.tokens.includes(digest));
 }
 
 /**

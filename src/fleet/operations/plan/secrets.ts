@@ -24,7 +24,7 @@ import {
   tokenDigest,
 } from '../tokens.ts';
 
-type ChosenToken = Pick<Secrets, 'token' | 'callerToken' | 'tokens' | 'salt'>;
+type ChosenToken = Pick<Secrets, 'token' | 'callerToken' | 'tokens' | 'salt' | 'replacedTokens'>;
 
 /**
  * Chooses the tokens and the sender's key of a cluster's plan. A dry run reads no Secret of the cluster. Throws
@@ -44,7 +44,9 @@ export async function secretsFor(
     case 'derived': {
       const chosen = await derivedTokenFor(fleet, request, last, inUse);
       const probeToken = await derivedProbeToken(fleet.signer, name, chosen.salt);
-      return { ...chosen, probeToken, ...(await senderKeyFor(fleet, request, last, chosen.salt)) };
+      // A backup can have a revoked key of the sender too.
+      const rotates = request.rotates === true || chosen.replacedTokens !== undefined;
+      return { ...chosen, probeToken, ...(await senderKeyFor(fleet, { ...request, rotates }, last, chosen.salt)) };
     }
     case 'joined': {
       const token = await findJoinedToken(fleet, request, credentials.newest, inUse);
@@ -109,7 +111,11 @@ async function derivedTokenFor(
   const { isRotating, record } = connectionOf(name, last);
   const digestsInUse = inUse?.map(tokenDigest);
   // A cluster that the store does not know may have been lost with its bucket: it keeps the token that it has.
-  const accepted = last?.tokens ?? ((await wasRemoved(store, name)) ? [] : (digestsInUse ?? []));
+  const known = last?.tokens ?? ((await wasRemoved(store, name)) ? [] : (digestsInUse ?? []));
+  // If the webhooks have only unknown tokens, either they or the store are from a backup, and nothing shows which. The
+  // tokens of both may have been revoked since, so none is kept.
+  const replacedTokens = findUnknownTokens(digestsInUse, [...known, ...(record.replacedTokens ?? [])]);
+  const accepted = replacedTokens ? [] : known;
 
   // Keep a token that is still accepted.
   const salt = record.salt ?? newToken();
@@ -130,7 +136,17 @@ async function derivedTokenFor(
   // With a new salt: the token of the old one may have been ended on purpose.
   const newSalt = newToken();
   const freshToken = await derivedToken(signer, name, newSalt);
-  return { token: freshToken, callerToken: freshToken, tokens: [...kept, tokenDigest(freshToken)], salt: newSalt };
+  const tokens = [...kept, tokenDigest(freshToken)];
+  return { token: freshToken, callerToken: freshToken, tokens, salt: newSalt, replacedTokens };
+}
+
+/** Returns the digests of the tokens in use, if there are any and none of them is `known`. */
+function findUnknownTokens(
+  inUse: readonly string[] | undefined,
+  known: readonly string[],
+): readonly string[] | undefined {
+  if (inUse === undefined || inUse.length === 0) return undefined;
+  return inUse.some((digest) => known.includes(digest)) ? undefined : inUse;
 }
 
 /**

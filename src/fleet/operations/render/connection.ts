@@ -154,6 +154,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
     ...nextSuffixes(input, known),
     firstLabels: published.labelsAtJoin,
     salt: secrets.salt,
+    ...(secrets.replacedTokens && { replacedTokens: [...secrets.replacedTokens] }),
     ...(callerDigest && { callerDigest }),
     ...(isAudited(settings) && project.ownerLabel !== undefined && { ownerLabel: project.ownerLabel }),
     ...(settings.reports && { hadReports: true }),

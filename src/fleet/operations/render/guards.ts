@@ -17,7 +17,6 @@ import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
 import { type Connection, connectionOf } from '../documents/connection.ts';
 import { refusingForOldFacts } from '../facts/refusing-policies.ts';
 import { providedScope } from '../facts/send.ts';
-import { endTokenFix } from '../hints.ts';
 import { earlierWebhooks, placeholderWarnings } from '../objects/neighbours.ts';
 import { olderPodsProblem } from '../pods/older-peers.ts';
 import { refuseConflicts } from '../rollout/views.ts';
@@ -32,6 +31,7 @@ import { noNodeWarning } from './no-node-warning.ts';
 import { patchWarnings } from './patch-warnings.ts';
 import { podLookupWarning } from './pod-lookup-warning.ts';
 import { usageWarning } from './snapshot-warnings.ts';
+import { replacedTokenWarning, rotationWarning } from './token-warnings.ts';
 import type { WantedState } from './wanted.ts';
 
 const OLDEST_MINOR = 25;
@@ -134,6 +134,7 @@ export function renderingWarnings(
     ...(wayOf(request.delivery).nativeCopies === 'never' ? [] : nativeCopies.leftOut.map(notNative)),
     ...senderWarning(input, wanted, made.routing, view),
     ...rotationWarning(input, connection),
+    ...replacedTokenWarning(input),
   ];
 }
 
@@ -234,26 +235,6 @@ function senderWarning(
         refusing.length > 0 ? `keep \`postern facts watch ${request.name}\` running. Or, ${deployment}` : deployment,
     },
   ];
-}
-
-/** Warns that `--rotate` does nothing for a joined cluster, or that an export has left the old token valid. */
-function rotationWarning({ request }: RenderInput, connection: Connection): readonly Diagnostic[] {
-  const { name, credentials, rotates } = request;
-  const warning = (code: string, message: string, help: string): readonly Diagnostic[] => [
-    { severity: 'warning', code, message, help },
-  ];
-  if (credentials.kind === 'joined')
-    return rotates ? warning('own-credentials', 'it makes its own token', `run \`postern join ${name} --rotate\``) : [];
-  if (!connection.isRotating || wayOf(request.delivery).endsOldToken !== 'once-seen') return [];
-
-  const nextStep = connection.sender
-    ? 'sync again once its sender has seen the new one in the cluster'
-    : endTokenFix(name, connection.record.handWritten === true);
-  return warning(
-    'old-token',
-    'the old token is still valid',
-    `deliver the Secret from .postern/clusters/, and ${nextStep}`,
-  );
 }
 
 function kubeSystemWarning({ excludedNamespaces, failClosed, prefilter }: Connection): readonly Diagnostic[] {

@@ -160,6 +160,8 @@ export interface Secrets {
   readonly callerToken: string;
   /** Digests of the derived tokens that the function should accept, the newest last. */
   readonly tokens: readonly string[];
+  /** Digests of the unknown tokens in the cluster's webhooks, if `token` is new because of them. */
+  readonly replacedTokens?: readonly string[] | undefined;
   /** The random text from which, with the signing key, the tokens are derived. The cluster's record keeps it. */
   readonly salt: string;
   /** The bearer token that lets a probe come from outside `sourceRanges`. */

@@ -1,11 +1,13 @@
-/** After a restore of the bucket, a sync does not take a promoted policy from a cluster. */
+/** After a restore of the bucket, a cluster loses no promoted policy, and gets no revoked token back. */
 import { describe, expect, it } from 'vitest';
-import { readCluster } from '#fleet/operations';
+import { connectCluster, disconnectCluster, readCluster, rotateToken } from '#fleet/operations';
 import { installedIn } from '#fleet/operations/objects/installed.ts';
+import { tokenDigest } from '#fleet/operations/tokens.ts';
+import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { NOT_BAD, policy } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet } from '../exported-fleet.ts';
-import { createWorld } from '../world.ts';
+import { createWorld, fileOf } from '../world.ts';
 
 const OLD = [policy('maps')];
 const NEW = [...OLD, policy('secrets', NOT_BAD, { resources: ['secrets'] })];
@@ -38,6 +40,102 @@ async function restoredAfterPromotion() {
 }
 
 const failuresOf = ({ clusters }) => clusters.map(({ failure }) => failure);
+
+describe('connect', () => {
+  const warningsOf = ({ plan }) => plan.diagnostics.filter(({ code }) => code === 'unknown-token');
+  const acceptedBy = async (world) => (await readCluster(world.store, 'prod')).tokens;
+
+  /** Makes a backup of the bucket and of the webhooks, and then replaces the token. */
+  async function rotatedSinceBackup() {
+    const world = await createWorld();
+    await world.publish(OLD);
+    const first = await world.connect('prod');
+    const restoreBucket = await backUp(world);
+    const rotated = await rotateToken(world.fleet(), 'prod', {});
+    world.cluster('prod').put(...fileOf(rotated));
+    expect(await rotateToken(world.fleet(), 'prod', {})).toBe('ended');
+
+    const restore = { bucket: restoreBucket, cluster: () => world.cluster('prod').put(...fileOf(first)) };
+    return { world, restore, earlier: [first, rotated].map(({ plan }) => plan.secrets.token) };
+  }
+
+  it.each(['bucket', 'cluster'])('ends both earlier tokens after a restore of the %s, and says so', async (part) => {
+    const { world, restore, earlier } = await rotatedSinceBackup();
+    await restore[part]();
+
+    const connected = await world.connect('prod');
+
+    const { token } = connected.plan.secrets;
+    expect(earlier).not.toContain(token);
+    expect(await acceptedBy(world)).toEqual([tokenDigest(token)]);
+    expect(warningsOf(connected)).toEqual([
+      {
+        severity: 'warning',
+        code: 'unknown-token',
+        message: expect.stringContaining('so it gets a new token'),
+        help: expect.stringContaining('postern connect prod -o json'),
+      },
+    ]);
+    expect(await world.verdict('prod', 'ConfigMap', 'bad')).toBe('denied');
+  });
+
+  it('keeps the new token if it runs again, before or after the webhooks have it', async () => {
+    const { world, restore } = await rotatedSinceBackup();
+    await restore.bucket();
+
+    const unapplied = await connectCluster(world.fleet(), 'prod', {});
+    const repeated = [await world.connect('prod'), await world.connect('prod')];
+
+    const { token } = unapplied.plan.secrets;
+    expect(repeated.map(({ plan }) => plan.secrets.token)).toEqual([token, token]);
+    expect(repeated.flatMap(warningsOf)).toEqual([]);
+    expect(await acceptedBy(world)).toEqual([tokenDigest(token)]);
+  });
+
+  it("does not go back to a sender's key of the former signing key", async () => {
+    const world = await createWorld();
+    await world.publish([policy('frozen', 'namespaceObject != null')]);
+    const first = await world.connect('prod', { facts: 'snapshot' });
+    const restore = await backUp(world);
+    const signer = await readSigningKey(await createSigningKey());
+    const rotated = await rotateToken(world.fleet({ signer }), 'prod', {});
+    world.cluster('prod').put(...fileOf(rotated));
+    await restore();
+
+    const connected = await connectCluster(world.fleet({ signer }), 'prod', {});
+
+    expect(connected.cluster.facts.key).toBe(rotated.cluster.facts.key);
+    expect(connected.cluster.facts.key).not.toBe(first.cluster.facts.key);
+  });
+
+  it('keeps the token of a disconnected cluster that was connected again, while it has its old webhooks', async () => {
+    const { world } = await rotatedSinceBackup();
+    await disconnectCluster(world.fleet(), 'prod', undefined, true);
+
+    const runs = [await connectCluster(world.fleet(), 'prod', {}), await connectCluster(world.fleet(), 'prod', {})];
+
+    expect(runs[1].plan.secrets.token).toBe(runs[0].plan.secrets.token);
+    expect(runs.flatMap(warningsOf)).toEqual([]);
+  });
+
+  it('keeps the token of a cluster that has no webhooks yet', async () => {
+    const world = await createWorld();
+    await world.publish(OLD);
+
+    const runs = [await connectCluster(world.fleet(), 'prod', {}), await connectCluster(world.fleet(), 'prod', {})];
+
+    expect(runs[1].plan.secrets.token).toBe(runs[0].plan.secrets.token);
+  });
+
+  it('keeps the token if one of two in the webhooks is known', async () => {
+    const { world, restore, earlier } = await rotatedSinceBackup();
+    const [present] = (await installedIn(world.cluster('prod').client, 'prod')).configurations;
+    await restore.cluster();
+    world.cluster('prod').put({ ...present, metadata: { name: 'admission' } });
+
+    expect((await connectCluster(world.fleet(), 'prod', {})).plan.secrets.token).toBe(earlier[1]);
+  });
+});
 
 describe('a direct sync', () => {
   it('does not go back to a token that was revoked since the backup', async () => {
