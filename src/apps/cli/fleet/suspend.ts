@@ -122,7 +122,7 @@ function describeSuspension(
 ): { readonly done: string; readonly next: readonly string[] } {
   if (delivery.kind === 'apply') return { done: 'suspended', next: resumeSteps(project, results, contexts) };
 
-  const resume = `to end the suspension, ${deliverFix(project, delivery)}. Any sync ends it too`;
+  const resume = `to end the suspension, ${deliverFix(project, delivery)}. Any other sync can end it too`;
   return { done: 'suspended in its files', next: [...AFTER_EXPORT, resume] };
 }
 

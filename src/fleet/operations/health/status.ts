@@ -27,6 +27,7 @@ import { olderPodsProblem } from '../pods/older-peers.ts';
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
+import type { ObservedClusterState } from '../state/cluster-state.ts';
 import { lostChannelProblem } from '../state/lost-channel.ts';
 import { lastRouting, readState } from '../state/read-state.ts';
 import { without } from '../without.ts';
@@ -242,18 +243,27 @@ async function examineCluster(
     ...(probes && unanswered(fleet, name, cluster, health)),
   };
 
-  // A sender reports through the function. So in an outage, only the files can show a suspension.
-  const problem = 'problem' in state ? undefined : state.functionProblem;
-  if (problem === undefined || !health.sender) return status;
-  return (await areFilesSuspended(fleet, name, cluster)) ? asSuspended(status, problem) : status;
+  const doubt = 'problem' in state ? undefined : whyWebhooksAreUnknown(state, health);
+  return doubt !== undefined && (await areFilesSuspended(fleet, name, cluster)) ? asSuspended(status, doubt) : status;
+}
+
+/** Says why only a cluster's files can show a suspension. `undefined` if its present webhooks were seen. */
+function whyWebhooksAreUnknown(
+  { observed, functionProblem }: ObservedClusterState,
+  health: Health,
+): string | undefined {
+  // A sender reports through the function, so in an outage even a recent report can be out of date.
+  if (functionProblem !== undefined && health.sender)
+    return `its sender cannot report whether the cluster has applied them: ${functionProblem}`;
+  return observed.installed ? undefined : `whether the cluster has applied them is not checked: ${health.reason}`;
 }
 
 /**
- * Rewrites the status of a cluster whose files are suspended. `problem` is that of the function. The fail mode stays,
- * because the cluster may not have applied the files.
+ * Rewrites the status of a cluster whose files are suspended. The fail mode stays, because the cluster may not have
+ * applied the files. `doubt` says why that is unknown.
  */
-function asSuspended(status: ClusterStatus, problem: string): ClusterStatus {
-  const reason = `its files admit everything since \`postern suspend\`, but its sender cannot report whether the cluster has applied them: ${problem}`;
+function asSuspended(status: ClusterStatus, doubt: string): ClusterStatus {
+  const reason = `its files admit everything since \`postern suspend\`, but ${doubt}`;
   const rest = without(status, 'outage', 'denyBindings', 'outageWarnings', 'unmet');
   return { ...rest, state: 'failing', suspended: true, reason };
 }

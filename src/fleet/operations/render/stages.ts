@@ -28,11 +28,14 @@ export interface Stage {
   readonly lacksProof: boolean;
   /** The files keep the webhooks of the last export until the function has those facts. */
   readonly keepsWebhooks: boolean;
+  /** Those webhooks are suspended. Only a user's next sync ends that, because `sync --refresh` never does. */
+  readonly staysSuspended: boolean;
   /** Why no later sync can finish the change. The rest is delivered, and the cluster then fails with this reason. */
   readonly obstacle?: string | undefined;
 }
 
 const NEEDS_PROOF = 'it fails open until a probe has passed';
+const STAYS_SUSPENDED = ' (its webhooks stay suspended, and admit everything, until you sync again after that)';
 
 /** Decides what a sync must leave to a later one, and what that waits for. */
 export function stageOf(
@@ -47,8 +50,10 @@ export function stageOf(
   // `nextConnection` leaves `failClosed` out until a probe has passed.
   const lacksProof = wantedSettings(input).failClosed && !connection.failClosed;
 
+  const staysSuspended = lacksFacts && given.lastRendered !== undefined && isSuspended(given.lastRendered.installed);
+
   const waitsFor = [
-    lacksFacts && factsText(input, connection, credentials) + suspensionText(given),
+    lacksFacts && factsText(input, connection, credentials) + (staysSuspended ? STAYS_SUSPENDED : ''),
     lacksProof && connection.sender && `its sender's report, because ${NEEDS_PROOF}`,
     credentials.waitsFor,
     given.heldBack?.waitsFor,
@@ -60,6 +65,7 @@ export function stageOf(
     lacksFacts,
     lacksProof,
     keepsWebhooks: lacksFacts && arePresentWebhooksSafer(given, needed),
+    staysSuspended,
     // A default must not fail a sync.
     obstacle:
       lacksProof && !connection.sender && request.settings.failClosed === true
@@ -105,12 +111,6 @@ function isProvided(
 function arePresentWebhooksSafer({ lastRendered: last }: Preconditions, needed: FactsScope): boolean {
   if (!last || last.installed.configurations.length === 0) return false;
   return isSuspended(last.installed) || !last.routing || !holdsScope(last.routing.facts, needed);
-}
-
-/** Suspended webhooks are kept while facts are missing, although the user has synced to end the suspension. */
-function suspensionText({ lastRendered: last }: Preconditions): string {
-  if (!last || !isSuspended(last.installed)) return '';
-  return ' (its webhooks stay suspended, and admit everything, until you sync again after that)';
 }
 
 function factsText({ project, published }: RenderInput, { facts }: Connection, { keys }: AcceptedCredentials): string {

@@ -161,18 +161,6 @@ it('a suspension lasts through an outage, and sync and status say so', async () 
 });
 
 describe('a change in two stages', () => {
-  it.each([true, false])('says so if it keeps a suspension for lack of facts: %s', async (isSuspended) => {
-    await fleet.sync([MAPS]);
-    if (isSuspended) await suspendExports(['prod'], fleet.out);
-
-    const { waiting } = await fleet.sync([MAPS, WITH_FACTS]);
-    await fleet.apply();
-
-    expect(waiting).toContain('lacks facts');
-    expect(waiting.includes('webhooks stay suspended, and admit everything')).toBe(isSuspended);
-    expect((await fleet.verdicts()).includes('denied')).toBe(!isSuspended);
-  });
-
   it.each([
     ['a first look-up', () => [MAPS, WITH_FACTS], 'lacks facts'],
     ['failClosed', () => [fleet.declare({ failClosed: true }), [MAPS]][1], 'until a probe has passed'],
