@@ -2,6 +2,8 @@
  * Sums up the conditions of a cluster. It is `enforcing` only if all of them hold, which needs a probe through its API
  * server.
  */
+import type { Fleet } from '../fleet.ts';
+import { areFilesSuspended } from '../gitops/suspend.ts';
 import type { ClusterOutage } from '../installation/outage.ts';
 import { failsClosed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
@@ -13,6 +15,7 @@ import { unmetConditions } from '../state/conditions.ts';
 import { lacksSender } from '../state/facts-condition.ts';
 import { hasOldWebhooks } from '../state/older-webhooks.ts';
 import { denyingBindings } from '../state/suspension.ts';
+import { without } from '../without.ts';
 
 /**
  * A part of each cluster in `status -o json`. Fields may be added, but existing ones must keep their names
@@ -54,8 +57,32 @@ export interface Health extends OutageRisks {
   readonly sender?: NonNullable<Observation['reported']>;
 }
 
-/** Sums up a cluster's state for `status`, `doctor` and the console. */
-export function healthOf(state: ObservedClusterState): Health {
+/**
+ * Sums up a cluster's state for `status`, `doctor` and the console. If its present webhooks were not seen, suspended
+ * files count as a suspension. The fail mode then stays, because the cluster may not have applied the files.
+ */
+export async function readHealth(fleet: Fleet, state: ObservedClusterState): Promise<Health> {
+  const health = healthOf(state);
+  const doubt = whyWebhooksAreUnknown(state, health);
+  if (doubt === undefined || !(await areFilesSuspended(fleet, state.name, state.cluster))) return health;
+
+  const reason = `its files admit everything since \`postern suspend\`, but ${doubt}`;
+  const rest = without(health, 'outage', 'denyBindings', 'outageWarnings', 'unmet');
+  return { ...rest, state: 'failing', suspended: true, reason };
+}
+
+/** Says why only a cluster's files can show a suspension. `undefined` if its present webhooks were seen. */
+function whyWebhooksAreUnknown(
+  { observed, functionProblem }: ObservedClusterState,
+  health: Health,
+): string | undefined {
+  // A sender reports through the function, so in an outage even a recent report can be out of date.
+  if (functionProblem !== undefined && health.sender)
+    return `its sender cannot report whether the cluster has applied them: ${functionProblem}`;
+  return observed.installed ? undefined : `whether the cluster has applied them is not checked: ${health.reason}`;
+}
+
+function healthOf(state: ObservedClusterState): Health {
   const { outage, fix, isBehind } = state;
   const { installed, probed, reported, copy } = state.observed;
   const observedFields = {

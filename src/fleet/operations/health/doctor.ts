@@ -35,7 +35,7 @@ import {
   runChecks,
   warningCheck,
 } from './checks.ts';
-import { type Health, healthOf } from './cluster-health.ts';
+import { type Health, readHealth } from './cluster-health.ts';
 import { functionChecks, trustChecks } from './function-checks.ts';
 import { lookupChecks } from './lookup-checks.ts';
 import { missingParams } from './missing-params.ts';
@@ -177,7 +177,7 @@ async function clusterChecks(
     return `${server}, Kubernetes ${version}`;
   };
 
-  const health = healthOf(state);
+  const health = await readHealth(fleet, state);
   const { unmet = [] } = health;
   const { attestors = [] } = (await unlessLost(fleet.archive.policies(digestFor(channel, name)))) ?? {};
   const roots = rootChecks(attestors, fleet.now());

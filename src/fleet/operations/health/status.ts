@@ -20,18 +20,15 @@ import { askFunction, type FunctionAnswer } from '../documents/deployed.ts';
 import { getsFiles, hasLeft } from '../documents/last-delivery.ts';
 import { readClustersWithLeaked } from '../documents/leaked-clusters.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { areFilesSuspended } from '../gitops/suspend.ts';
 import { mayHaveHandWritten, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
 import { functionOutage } from '../observe/function-outage.ts';
 import { olderPodsProblem } from '../pods/older-peers.ts';
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
-import type { ObservedClusterState } from '../state/cluster-state.ts';
 import { lostChannelProblem } from '../state/lost-channel.ts';
 import { lastRouting, readState } from '../state/read-state.ts';
-import { without } from '../without.ts';
-import { type Health, healthOf } from './cluster-health.ts';
+import { type Health, readHealth } from './cluster-health.ts';
 import { hasKnownFault } from './known-fault.ts';
 import { missingParams } from './missing-params.ts';
 import { type RunningCluster, readFunctionStatus } from './running.ts';
@@ -212,7 +209,7 @@ async function examineCluster(
   };
   // Without a usable channel there is no state, and the channel's problem takes its place.
   const state = 'problem' in channel ? channel : await readState(fleet, { ...request, channel });
-  const health = 'problem' in state ? failing(state.problem) : healthOf(state);
+  const health = 'problem' in state ? failing(state.problem) : await readHealth(fleet, state);
 
   // The token of the command's own probes is not one of the cluster's.
   const tokens = isRotating ? cluster.tokens.filter((token) => token !== record.callerDigest).length : 1;
@@ -225,7 +222,7 @@ async function examineCluster(
   const olderPods =
     'problem' in state ? undefined : olderPodsProblem(connectionOf(name, cluster), state.observed, fleet.now());
   const suspensions = cluster.suspensions?.filter((suspension) => isInEffect(suspension, fleet.now())) ?? [];
-  const status = {
+  return {
     name,
     channel: cluster.channel,
     tokens,
@@ -242,30 +239,6 @@ async function examineCluster(
     ...health,
     ...(probes && unanswered(fleet, name, cluster, health)),
   };
-
-  const doubt = 'problem' in state ? undefined : whyWebhooksAreUnknown(state, health);
-  return doubt !== undefined && (await areFilesSuspended(fleet, name, cluster)) ? asSuspended(status, doubt) : status;
-}
-
-/** Says why only a cluster's files can show a suspension. `undefined` if its present webhooks were seen. */
-function whyWebhooksAreUnknown(
-  { observed, functionProblem }: ObservedClusterState,
-  health: Health,
-): string | undefined {
-  // A sender reports through the function, so in an outage even a recent report can be out of date.
-  if (functionProblem !== undefined && health.sender)
-    return `its sender cannot report whether the cluster has applied them: ${functionProblem}`;
-  return observed.installed ? undefined : `whether the cluster has applied them is not checked: ${health.reason}`;
-}
-
-/**
- * Rewrites the status of a cluster whose files are suspended. The fail mode stays, because the cluster may not have
- * applied the files. `doubt` says why that is unknown.
- */
-function asSuspended(status: ClusterStatus, doubt: string): ClusterStatus {
-  const reason = `its files admit everything since \`postern suspend\`, but ${doubt}`;
-  const rest = without(status, 'outage', 'denyBindings', 'outageWarnings', 'unmet');
-  return { ...rest, state: 'failing', suspended: true, reason };
 }
 
 /**

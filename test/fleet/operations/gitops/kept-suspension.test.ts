@@ -1,5 +1,6 @@
-/** An export that cannot end a suspension for lack of facts fails, and `status` shows the suspension. */
+/** An export that cannot end a suspension for lack of facts fails, and `status` and `doctor` show the suspension. */
 import { beforeEach, expect, it } from 'vitest';
+import { diagnose } from '#fleet/operations';
 import { policy } from '../../../support/fixtures/manifests.ts';
 import { exportedFleet, suspendExports } from '../exported-fleet.ts';
 
@@ -75,6 +76,17 @@ it('status shows suspended files while the sender is silent, and says what it ha
     suspended: true,
     reason: expect.stringMatching(/^its files admit everything .* applied them is not checked: .*facts/),
   });
+});
+
+it('doctor names suspended files while the sender is silent', async () => {
+  await suspendForAnHour();
+  const ci = fleet.ci();
+
+  const { clusters } = await diagnose({ ...ci, project: { ...ci.project, url: 'http://127.0.0.1' } });
+
+  expect(clusters[0].findings).toContainEqual(
+    expect.objectContaining({ result: 'failed', message: expect.stringContaining('its files admit everything') }),
+  );
 });
 
 it('status shows no suspension for a silent sender alone', async () => {
