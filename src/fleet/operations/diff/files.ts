@@ -60,13 +60,14 @@ export function fileChanges(
   };
 
   const annotations = chartAnnotations(request, document);
+  // The workflow repeats `sync --refresh` while a cluster has this file, but that never syncs a suspended one.
+  const needsRefresh = waitsFor.length > 0 && !target.staysSuspended;
 
   const texts: Record<ExportFileName, string | undefined> = {
     ...resources,
     [KUSTOMIZATION]: withHeader(kustomizationText()),
     [TEMPLATE]: withHeader(`${tokenGuard(target)}${templateText(webhooks)}`),
-    [WAITING]:
-      waitsFor.length > 0 ? withHeader(`The next sync finishes a change. It ${waitingText(waitsFor)}.\n`) : undefined,
+    [WAITING]: needsRefresh ? withHeader(`The next sync finishes a change. It ${waitingText(waitsFor)}.\n`) : undefined,
     [CHART]: withHeader(
       formatExportedYaml([{ apiVersion: 'v2', name: 'postern-cluster', version: '1.0.0', annotations }]),
     ),

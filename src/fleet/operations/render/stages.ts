@@ -19,7 +19,8 @@ import { waitsForNativeCopies } from './mutation-order.ts';
 export interface Stage {
   /**
    * Each completes "it waits for …". Empty when this sync finishes the change. Otherwise the export has a file
-   * `WAITING`, for which `sync --refresh` syncs the cluster again. A text here holds nothing back by itself.
+   * `WAITING`, for which `sync --refresh` syncs the cluster again, unless it `staysSuspended`. A text here holds nothing
+   * back by itself.
    */
   readonly waitsFor: readonly string[];
   /** The function does not have the facts of the new webhooks yet. */

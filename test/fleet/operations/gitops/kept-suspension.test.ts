@@ -65,6 +65,8 @@ it.each([true, false])('a policy that needs new facts fails a sync only in a sus
   const { failure, waiting } = await fleet.sync(WITH_FACTS);
 
   expect(failure).toEqual(isSuspended ? `it ${waiting}` : undefined);
+  // The workflow would wait for ten minutes while that file exists.
+  expect((await fleet.textOf('WAITING')) === undefined).toBe(isSuspended);
   expect(waiting.endsWith('because the function lacks facts')).toBe(!isSuspended);
 });
 
