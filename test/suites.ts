@@ -186,7 +186,9 @@ const ROWS: readonly (readonly [Partial<Settings>, patterns: readonly string[]])
     [
       'cluster/benchmarks', // It judges the benchmarks' own code, and nothing of the product.
       'cluster/fleet/fleet', // fleet/sync, docs
+      'cluster/fleet/model', // fleet/sync, fleet/operations/rollout-model
       'cluster/fleet/no-access', // production/production
+      'cluster/fleet/printed-steps', // scenarios/printed-steps, fleet/bad-patch, docs
       'cluster/platforms/lambda', // production/production
       'cluster/platforms/worker', // platforms/from-clone
       'cluster/prefilter/prefilter-fleet', // prefilter/outage, prefilter/failures, production/production
