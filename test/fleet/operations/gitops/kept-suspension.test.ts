@@ -63,7 +63,9 @@ it.each([true, false])('a policy that needs new facts fails a sync only in a sus
   if (isSuspended) await suspendExports(['prod'], fleet.out);
 
   const { failure, waiting } = await fleet.sync(WITH_FACTS);
+  await fleet.apply();
 
+  expect(await fleet.verdicts()).toEqual(['admitted', isSuspended ? 'admitted' : 'denied']);
   expect(failure).toEqual(isSuspended ? `it ${waiting}` : undefined);
   // The workflow would wait for ten minutes while that file exists.
   expect((await fleet.textOf('WAITING')) === undefined).toBe(isSuspended);
